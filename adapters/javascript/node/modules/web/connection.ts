@@ -4,14 +4,17 @@ import { builtin, coded, engine } from "../../core/index.ts";
 import { type Framing, parseError, Parser, type Receiver } from "../http/parser.ts";
 
 /** Servers of Node.js close an idle connection after 5 seconds. */
-const IDLE_MS = 4000;
+const IDLE_MS_MAX = 4000;
+/** If a server names its timeout, the connection closes so much earlier. */
+const IDLE_MARGIN_MS = 1000;
+const IDLE_PER_ORIGIN_MAX = 256;
 
 export interface Call {
   /** Returns nothing if the length of the body is invalid. */
   onHead(head: Head<number>): Framing | undefined;
   onBody(chunk: Uint8Array): void;
   onEnd(): void;
-  /** The connection has closed. This can follow `onEnd`. */
+  /** The connection has closed before the end of the response. */
   onError(cause: unknown): void;
 }
 
@@ -46,8 +49,7 @@ export class Connection implements Receiver<number> {
       .on("end", () => (this.#parser.finish(), hangUp()))
       .on("close", hangUp)
       .on("error", (error: Error) => this.onError(error))
-      .on("timeout", () => this.#call ?? this.close())
-      .setTimeout(IDLE_MS);
+      .on("timeout", () => this.#call ?? this.close());
   }
 
   serves(call: Call): boolean {
@@ -74,15 +76,19 @@ export class Connection implements Receiver<number> {
     if (this.#socket.isPaused()) this.#socket.resume();
   }
 
-  /** The request and its response must be complete. */
-  release(call: Call): void {
-    if (!this.serves(call)) return;
-    if (this.#parser.unread.length > 0 || !this.#socket.writable) return this.close();
+  /** The request and its response must be complete. `keepAlive` is the header of that name. */
+  release(keepAlive: string | undefined): void {
+    const seconds = keepAlive && /\btimeout=(\d+)/i.exec(keepAlive)?.[1];
+    const idleMs = seconds ? Math.min(IDLE_MS_MAX, Number(seconds) * 1000 - IDLE_MARGIN_MS) : IDLE_MS_MAX;
+    const others = idle.get(this.#origin) ?? [];
+    const isClean = this.#parser.unread.length === 0 && this.#socket.writable;
+    if (!isClean || idleMs <= 0 || others.length >= IDLE_PER_ORIGIN_MAX) return this.close();
 
     this.#call = undefined;
     this.#parser.next();
-    this.#socket.unref();
-    if (!idle.get(this.#origin)?.push(this)) idle.set(this.#origin, [this]);
+    this.#socket.setTimeout(idleMs).unref();
+    others.push(this);
+    idle.set(this.#origin, others);
   }
 
   fail(call: Call, cause: unknown): void {

@@ -9,15 +9,18 @@ const { appendReceived, failure, fetchWith, Headers, lengthOf, Source, visitHead
 /** A connection pauses while so much of a body is unread. */
 const UNREAD_BYTES_MAX = 64 << 10;
 
-// An application can fetch its settings before it creates its server.
-lifecycle.mayServe = true;
-
 export function fetch(input: unknown, init?: RequestInit): Promise<Response> {
   return fetchWith(exchange, input, init);
 }
 
 function exchange(hop: Loose, signal?: AbortSignal): Promise<object> {
-  return new Promise((resolve, reject) => new Transfer(hop, signal, resolve, reject).send());
+  // An application can fetch its settings before it creates its server.
+  lifecycle.mayServe = true;
+
+  const declared = hop.content instanceof Source ? hop.headers.get("content-length") : null;
+  if (declared !== null && !/^\d{1,15}$/.test(declared)) throw failure(hop, "invalid Content-Length: use a number");
+  const length = declared === null ? lengthOf(hop) : Number(declared);
+  return new Promise((resolve, reject) => new Transfer(hop, signal, resolve, reject).send(length));
 }
 
 /** One request, and the body of its response. */
@@ -36,6 +39,7 @@ class Transfer extends Source implements Call {
   #isReceived = false;
   #isDiscarded = false;
   #canReuse = true;
+  #keepAlive: string | undefined;
 
   constructor(hop: Loose, signal: AbortSignal | undefined, resolve: Callback, reject: Callback) {
     super();
@@ -47,11 +51,10 @@ class Transfer extends Source implements Call {
     signal?.addEventListener("abort", this.#abort);
   }
 
-  send(): void {
+  /** Without a length, a stream is sent in chunks. */
+  send(length: number | undefined): void {
     const { url, method, headers, content } = this.#hop;
     const isStream = content instanceof Source;
-    const declared = isStream ? headers.get("content-length") : null;
-    const length = declared === null ? lengthOf(this.#hop) : Number(declared);
 
     let head = `${method} ${url.pathname}${url.search} HTTP/1.1\r\nhost: ${url.host}\r\n`;
     visitHeaders(headers, (value: string, name: string) => {
@@ -63,11 +66,10 @@ class Transfer extends Source implements Call {
     if (length !== undefined) head += `content-length: ${length}\r\n`;
     else if (isStream) head += "transfer-encoding: chunked\r\n";
 
-    this.#connection.write(`${head}\r\n`, isStream ? null : content, "", () => isStream || this.#endRequest());
+    this.#connection.write(`${head}\r\n`, isStream ? null : content, "", () => (this.#isSent ||= !isStream));
     if (isStream) this.#upload(content, length).catch((error) => this.#connection.fail(this, error));
   }
 
-  /** Without a length, the body is sent in chunks. */
   async #upload(content: Loose, length: number | undefined): Promise<void> {
     const write = (before: string, bytes: Uint8Array | null, after: string): Promise<void> =>
       new Promise((resolve) => this.#connection.write(before, bytes, after, resolve));
@@ -75,10 +77,7 @@ class Transfer extends Source implements Call {
     let sent = 0;
     for (let chunk; (chunk = await content.read());) {
       sent += chunk.length;
-      if (!this.#connection.serves(this) || (length !== undefined && !(sent <= length))) {
-        content.cancel();
-        break;
-      }
+      if (!this.#connection.serves(this) || sent > (length ?? Infinity)) break;
 
       if (length !== undefined) await write("", chunk, "");
       else if (chunk.length > 0) await write(`${chunk.length.toString(16)}\r\n`, chunk, "\r\n");
@@ -87,20 +86,15 @@ class Transfer extends Source implements Call {
     if (length === undefined) await write("0\r\n\r\n", null, "");
     else if (sent !== length)
       throw coded("UND_ERR_REQ_CONTENT_LENGTH_MISMATCH", "the length of the body differs from its Content-Length");
-    this.#endRequest();
-  }
-
-  #endRequest(): void {
     this.#isSent = true;
-    this.#finish();
   }
 
+  /** The call has no further use for its connection. */
   #finish(): void {
-    if (!this.#isSent || !this.#isReceived) return;
-
+    const { content } = this.#hop;
+    if (!this.#isSent && content instanceof Source) content.cancel();
     this.#signal?.removeEventListener("abort", this.#abort);
-    if (this.#canReuse) this.#connection.release(this);
-    else this.#connection.close();
+    this.#wake?.();
   }
 
   onHead([, minorVersion, status, statusText, raw]: Head<number>): Framing | undefined {
@@ -114,6 +108,7 @@ class Transfer extends Source implements Call {
     if (framing === undefined) return undefined;
 
     this.#canReuse &&= framing !== "until close" && keepsAlive(minorVersion, field("connection"));
+    this.#keepAlive = field("keep-alive");
     this.#resolve({ status, statusText, headers, body: () => this, discard: () => this.#discard() });
     return framing;
   }
@@ -121,26 +116,26 @@ class Transfer extends Source implements Call {
   onBody(chunk: Uint8Array): void {
     if (this.#isDiscarded) return;
 
-    this.#chunks.push(new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.length));
+    // The application may detach the buffer of a chunk, so each has its own.
+    this.#chunks.push(new Uint8Array(chunk));
     this.#unreadBytes += chunk.length;
     if (this.#unreadBytes > UNREAD_BYTES_MAX) this.#connection.pause();
     this.#wake?.();
   }
 
+  /** A response that ends before its request also ends the upload. */
   onEnd(): void {
     this.#isReceived = true;
-    this.#wake?.();
+    if (this.#canReuse && this.#isSent) this.#connection.release(this.#keepAlive);
+    else this.#connection.close();
     this.#finish();
   }
 
-  onError(cause: Loose): void {
-    this.#signal?.removeEventListener("abort", this.#abort);
-    if (this.#isReceived) return;
-
-    const error = Object.assign(failure(this.#hop, cause?.message ?? `${cause}`), { cause });
-    this.#reject(this.#signal?.aborted ? this.#signal.reason : error);
+  onError(cause: unknown): void {
+    const reason = cause instanceof Error ? cause.message : "the body of the request has failed";
+    this.#reject(this.#signal?.aborted ? this.#signal.reason : Object.assign(failure(this.#hop, reason), { cause }));
     this.#error = new TypeError("terminated", { cause });
-    this.#wake?.();
+    this.#finish();
   }
 
   async read(): Promise<Uint8Array | null> {
