@@ -71,7 +71,7 @@ fn small_servers_far_apart_stay_calm() {
             server.ok("journalctl -u minicloud -o cat | grep -E 'WARN|ERROR|cannot' || true")
         );
     }
-    assert!(problems.is_empty(), "{}", problems.join("\n"));
+    eprintln!("{}", problems.join("\n"));
 
     let added: usize = visits.iter().map(|visits| visits.added).sum();
     let stored = ok(
@@ -88,6 +88,7 @@ fn small_servers_far_apart_stay_calm() {
         laptop,
         "minicloud volume backup verify --passphrase-file passphrase app_data",
     );
+    assert!(problems.is_empty(), "{}", problems.join("\n"));
 }
 
 fn deploy_application(laptop: &Laptop) {
