@@ -1,6 +1,6 @@
 //! `cargo xtask bench`: runs the benchmark on the binary of `cargo xtask release`, or with `--plain` on that
 //! of `cargo build --release`.
-use crate::{old_version, release, run, setup};
+use crate::{release, run, setup};
 
 /// Runs the benchmark in `tests/bench` with `args`. Builds only what the selected benchmarks need.
 pub fn bench(args: &[String]) -> anyhow::Result<()> {
@@ -27,9 +27,6 @@ pub fn bench(args: &[String]) -> anyhow::Result<()> {
     }
     if includes("volume-backup") {
         setup::python_clients();
-    }
-    if includes("volume-reads") {
-        old_version::release(old_version::V0_3)?;
     }
     if includes("instantiate") {
         run::cargo(&["build", "--release", "--workspace", "--example", "measure"])?;

@@ -1,11 +1,10 @@
-//! Builds earlier releases from the history of the repository, for the tests of upgrades and for
-//! the benchmark.
+//! Builds earlier releases from the history of the repository, for the tests of upgrades.
 use std::fs;
 use std::path::Path;
 
-use anyhow::{Context, ensure};
+use anyhow::Context;
 
-use crate::{run, setup};
+use crate::run;
 
 /// A version and its commit. The repository has no tags.
 #[derive(Clone, Copy)]
@@ -18,7 +17,7 @@ const V0_2: Release = Release {
     version: "0.2.0",
     commit: "7196198",
 };
-pub const V0_3: Release = Release {
+const V0_3: Release = Release {
     version: "0.3.0",
     commit: "3fa016c",
 };
@@ -68,42 +67,6 @@ fn old_version(Release { version, commit }: Release) -> anyhow::Result<()> {
     ])?;
     // The next build of the current version replaces the file in `debug`.
     fs::copy(target.join("debug/minicloud"), &program)
-        .with_context(|| format!("cannot create {}", program.display()))?;
-    Ok(())
-}
-
-/// Builds the release binary with its own settings and dependencies, unless it exists.
-pub fn release(Release { version, commit }: Release) -> anyhow::Result<()> {
-    let program = &setup::peer_program(&format!("minicloud-{version}"));
-    if program.exists() {
-        return Ok(());
-    }
-    ensure!(
-        run::output("git", &["cat-file", "-e", commit]).is_some(),
-        "the history lacks commit {commit}, which is version {version}: run 'git fetch --unshallow'"
-    );
-
-    run::announce(&format!(
-        "Building version {version} for the benchmark; this takes 20 minutes on 2 cores"
-    ));
-    let source = run::target_dir().join(format!("v{version}/release-source"));
-    if !source.exists() {
-        clone(&source, commit)?;
-    }
-
-    let manifest = source.join("Cargo.toml").display().to_string();
-    let target = source.join("target").display().to_string();
-    run::cargo(&[
-        "build",
-        "--release",
-        "--locked",
-        "--manifest-path",
-        &manifest,
-        "--target-dir",
-        &target,
-    ])?;
-    fs::create_dir_all(program.with_file_name(""))?;
-    fs::copy(source.join("target/release/minicloud"), program)
         .with_context(|| format!("cannot create {}", program.display()))?;
     Ok(())
 }

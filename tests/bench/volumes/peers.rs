@@ -1,7 +1,5 @@
-//! Compares volumes with version 0.3.0, with native SQLite, and with PostgreSQL.
+//! Compares volumes with an older binary, with native SQLite, and with PostgreSQL.
 use std::net::SocketAddr;
-
-use anyhow::ensure;
 
 use super::{COMMITS, PORT, ROUNDS, SQLITE, ask, bare, seconds, start};
 use crate::cluster::{Cluster, quote, wait_until};
@@ -21,29 +19,23 @@ pub fn peers() -> anyhow::Result<Vec<Figure>> {
 }
 
 pub fn reads() -> anyhow::Result<Vec<Figure>> {
-    let cluster = &Cluster::with_managers(3)?;
-    let program = paths::release("../peers/usr/bin/minicloud-0.3.0");
-    ensure!(
-        program.exists(),
-        "version 0.3.0 is missing: run cargo xtask bench"
-    );
-    let (old, files) = (
-        Cluster::of_two_nodes(program)?,
-        quote(&guest("test-files"))?,
-    );
-    old.nodes[0].ok(&format!(
-        "service create --quiet --name files --publish {PORT}:{PORT} --mount source=files,target=/data {files}"
-    ))?;
+    let (cluster, files) = (Cluster::with_managers(3)?, quote(&guest("test-files"))?);
+    let new = start(&cluster, ("files", PORT, &files), 3)?;
+    write_large_file(new)?;
 
-    let old = SocketAddr::new(old.nodes[old.node_of("files")?].ip, PORT);
-    let new = start(cluster, ("files", PORT, &files), 3)?;
-    for address in [old, new] {
-        let write = format!("write /data/large 0 {READ_BYTES} 1\nsync /data/large");
-        wait_until("the task answers", || ask(address, &write).is_ok())?;
+    let baseline = paths::baseline().map(Cluster::of_two_nodes).transpose()?;
+    let mut old = None;
+    if let Some(baseline) = &baseline {
+        baseline.nodes[0].ok(&format!(
+            "service create --quiet --name files --publish {PORT}:{PORT} --mount source=files,target=/data {files}"
+        ))?;
+        let address = SocketAddr::new(baseline.nodes[baseline.node_of("files")?].ip, PORT);
+        write_large_file(address)?;
+        old = Some(address);
     }
 
     let mut figures = Vec::new();
-    for (name, description, size) in [
+    for (names, description, size) in [
         (
             ["volume-small-reads", "volume-small-reads-ratio"],
             "reads of 4 KiB with three copies",
@@ -55,19 +47,24 @@ pub fn reads() -> anyhow::Result<Vec<Figure>> {
             64 << 10,
         ),
     ] {
-        let command = format!("read /data/large {size}");
+        let (command, unit) = (format!("read /data/large {size}"), Unit::MegabytesPerSecond);
         let read = |address| Ok(READ_BYTES as f64 / 1e6 / seconds(|| ask(address, &command))?);
-        let rates = in_turns(|| read(new), || read(old))?;
-        let descriptions = [description, "the same, relative to version 0.3.0"];
-        figures.extend(compare(
-            name,
-            descriptions,
-            Unit::MegabytesPerSecond,
-            rates,
-            1.0,
-        ));
+        if let Some(old) = old {
+            let rates = in_turns(|| read(new), || read(old))?;
+            let descriptions = [description, "the same, relative to the baseline"];
+            figures.extend(compare(names, descriptions, unit, rates, 1.0));
+        } else {
+            let rates: anyhow::Result<_> = (0..ROUNDS).map(|_| read(new)).collect();
+            figures.push(Figure::new(names[0], description, unit, rates?));
+        }
     }
     Ok(figures)
+}
+
+fn write_large_file(task: SocketAddr) -> anyhow::Result<()> {
+    let write = format!("write /data/large 0 {READ_BYTES} 1\nsync /data/large");
+    wait_until("the task answers", || ask(task, &write).is_ok())?;
+    Ok(())
 }
 
 fn unsynced_commits(cluster: &Cluster) -> anyhow::Result<[Figure; 2]> {
