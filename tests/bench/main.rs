@@ -51,7 +51,7 @@ mod volumes;
 mod writer;
 mod wrk;
 
-use anyhow::{Context, bail};
+use anyhow::{Context, bail, ensure};
 
 use figure::Figure;
 use peer::Missing;
@@ -120,7 +120,7 @@ const HELP: &str =
 
   --only NAME   run only this benchmark
   --baseline PROGRAM
-                a binary that counts no requests, with which 'monitoring' compares
+                an older binary, with which 'monitoring' and 'volume-reads' compare
   --no-save     do not change tests/bench/results
   --plain       measure the binary of 'cargo build --release' instead of 'cargo xtask release'";
 
@@ -143,6 +143,7 @@ fn measure() -> anyhow::Result<()> {
 
     let mut figures = Vec::new();
     let mut skipped = Vec::new();
+    let mut failed = Vec::new();
     for &(name, run) in BENCHMARKS {
         if !options.includes(name) {
             continue;
@@ -167,13 +168,18 @@ fn measure() -> anyhow::Result<()> {
                     reason: error.to_string(),
                 });
             }
-            Err(error) => return Err(error.context(name)),
+            // A whole run takes an hour, so one failure does not end it.
+            Err(error) => {
+                eprintln!("  failed: {error:#}");
+                failed.push(name);
+            }
         }
     }
 
     let report = Report::new(figures, skipped)?;
     eprintln!("\n{}", report.table());
     println!("{}", report.json()?);
+    ensure!(failed.is_empty(), "failed: {}", failed.join(", "));
     Ok(())
 }
 

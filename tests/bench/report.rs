@@ -9,11 +9,15 @@ use crate::figure::Figure;
 use crate::machine::Machine;
 use crate::paths::{is_plain, root};
 
+/// The files that can change the binary, as patterns of git.
+const SOURCES: [&str; 5] = [".", ":!docs", ":!tests", ":!host/xtask", ":!*.md"];
+
 #[derive(Serialize)]
 pub struct Report {
     date: String,
+    /// The last commit that has changed the sources of the binary.
     commit: String,
-    /// Whether the working tree had changes that are not in the commit.
+    /// Whether those sources had changes that are not in the commit.
     changed: bool,
     machine: Machine,
     figures: Vec<Figure>,
@@ -29,13 +33,9 @@ pub struct Skipped {
 
 impl Report {
     pub fn new(figures: Vec<Figure>, skipped: Vec<Skipped>) -> anyhow::Result<Report> {
-        let commit = git(&["rev-parse", "--short=9", "HEAD"]);
-        let changes = git(&[
-            "status",
-            "--porcelain",
-            "--untracked-files=no",
-            ":!tests/bench/results",
-        ]);
+        let of_sources = |args: &[&str]| git(&[args, &["--"], &SOURCES].concat());
+        let commit = of_sources(&["log", "-1", "--abbrev=9", "--format=%h"]);
+        let changes = of_sources(&["status", "--porcelain"]);
         Ok(Report {
             date: jiff::Timestamp::now().strftime("%Y-%m-%d").to_string(),
             commit: commit.unwrap_or_else(|| "unknown".to_owned()),
@@ -105,7 +105,7 @@ pub fn round(value: f64) -> String {
     }
 }
 
-pub fn git(args: &[&str]) -> Option<String> {
+fn git(args: &[&str]) -> Option<String> {
     let output = Command::new("git")
         .args(args)
         .current_dir(root())
