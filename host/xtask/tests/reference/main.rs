@@ -1,7 +1,8 @@
-//! Generates the pages of `docs/reference` whose definitions are spread over all packages. It reads
-//! the source code as text, so it needs none of them to be built.
+//! Generates the pages of `docs/reference` whose definitions are spread over all packages, and that of the
+//! benchmarks. It reads the source code as text, so it needs none of them to be built.
 #![expect(clippy::unwrap_used, reason = "a test that cannot continue fails")]
 
+mod benchmarks;
 mod environment;
 mod limits;
 #[path = "../../../../tests/reference/page.rs"]
