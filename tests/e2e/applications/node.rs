@@ -260,23 +260,39 @@ fn a_saturated_server_closes_its_connections() {
     assert!((1..=128).contains(&most), "{most} open connections");
 }
 
-#[test]
-#[ignore = "compiles an interpreter; cargo xtask test --full runs it"]
-fn a_client_checks_a_tls_server_and_accepts_its_abrupt_end() {
-    let Some(shop) = project().filter(|_| installed(&["openssl"])) else {
-        return;
-    };
-    let ip = shop.site.cluster.address(200);
+/// Starts the `server` of a script outside the cluster, with the certificate `authority.txt`. Also returns its address and port.
+fn outside_with_tls(shop: &Shop, script: &str) -> (Background, String, String) {
+    let ip = shop.site.cluster.address(200).to_string();
     shop.shell(&format!(
         "openssl req -x509 -newkey rsa:2048 -nodes -keyout ../key.pem -out authority.txt -subj /CN=outside \
          -addext subjectAltName=IP:{ip} -addext basicConstraints=CA:FALSE"
     ));
     shop.write(
         "outside.js",
-        "const [key, cert] = ['../key.pem', 'authority.txt'].map((it) => require('fs').readFileSync(it));
-         const greet = (socket) => socket.on('error', () => {}).write('hello', () => socket.destroy());
-         const server = require('tls').createServer({ key, cert }, greet);
-         server.listen(0, process.argv[2], () => console.log(`${server.address().port}`));",
+        format!(
+            "const [key, cert] = ['../key.pem', 'authority.txt'].map((it) => require('fs').readFileSync(it));
+             {script}
+             server.listen(0, process.argv[2], () => console.log(`${{server.address().port}}`));"
+        ),
+    );
+
+    let mut command = Command::new("node");
+    command.args(["outside.js", &ip]).current_dir(&shop.folder);
+    let server = Background::start(command);
+    let port = server.next_line().unwrap();
+    (server, ip, port)
+}
+
+#[test]
+#[ignore = "compiles an interpreter; cargo xtask test --full runs it"]
+fn a_client_checks_a_tls_server_and_accepts_its_abrupt_end() {
+    let Some(shop) = project().filter(|_| installed(&["openssl"])) else {
+        return;
+    };
+    let (_server, ip, port) = outside_with_tls(
+        &shop,
+        "const greet = (socket) => socket.on('error', () => {}).write('hello', () => socket.destroy());
+         const server = require('tls').createServer({ key, cert }, greet);",
     );
     shop.write(
         "client.js",
@@ -286,14 +302,41 @@ fn a_client_checks_a_tls_server_and_accepts_its_abrupt_end() {
     );
     shop.ok("build -t app .");
 
-    let mut command = Command::new("node");
-    command.args(["outside.js", &ip.to_string()]);
-    command.current_dir(&shop.folder);
-    let server = Background::start(command);
-    let port = server.next_line().unwrap();
-
     let client = format!("run --rm --egress {ip} app node client.js {ip} {port}");
     let printed = shop.ok(&format!("{client} authority.txt"));
     assert_contains(&printed, "hello\nthe end");
     assert_contains(&shop.refused(&client), "UNABLE_TO_VERIFY_LEAF_SIGNATURE");
+}
+
+#[test]
+#[ignore = "compiles an interpreter; cargo xtask test --full runs it"]
+fn fetch_checks_a_tls_server_and_keeps_its_connection() {
+    let Some(shop) = project().filter(|_| installed(&["openssl"])) else {
+        return;
+    };
+    let (_server, ip, port) = outside_with_tls(
+        &shop,
+        "let connections = 0;
+         const server = require('https').createServer({ key, cert }, (request, response) => {
+           response.setHeader('connections', connections);
+           if (request.url === '/cut') response.write('half', () => response.destroy());
+           else request.toArray().then((chunks) => response.end(Buffer.concat(chunks)));
+         });
+         server.on('secureConnection', () => connections++);",
+    );
+    shop.write(
+        "client.mjs",
+        "for (const bytes of [1, 3_000_000, 2]) {
+           const response = await fetch(process.argv[2], { method: 'POST', body: 'x'.repeat(bytes) });
+           console.log((await response.text()).length, 'on', response.headers.get('connections'));
+         }
+         const cut = await fetch(`${process.argv[2]}/cut`);
+         console.log(await cut.text().catch((error) => error.message));",
+    );
+    shop.ok("build -t app .");
+
+    let client = format!("--rm --egress {ip} app node client.mjs https://{ip}:{port}");
+    let printed = shop.ok(&format!("run --egress-ca authority.txt {client}"));
+    assert_contains(&printed, "1 on 1\n3000000 on 1\n2 on 1\nterminated");
+    assert_contains(&shop.refused(&format!("run {client}")), "certificate");
 }
