@@ -101,9 +101,9 @@ fn writes() -> anyhow::Result<Vec<Figure>> {
     };
 
     Ok(vec![
-        figure("attack-writes", "time of a write beside endless loops", 1)?.at_most(2.0),
+        figure("writes", "time of a write beside endless loops", 1)?.at_most(2.0),
         figure(
-            "attack-writes-shared",
+            "writes-shared",
             "the same with three nodes on one machine",
             3,
         )?,

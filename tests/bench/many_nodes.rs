@@ -23,20 +23,23 @@ struct Cost {
     /// The virtual time.
     seconds: f64,
     cpu_seconds: f64,
+    /// The part of the CPU time that the planner has used.
+    planner_seconds: f64,
     bytes: f64,
 }
 
 pub fn run() -> anyhow::Result<Vec<Figure>> {
     let costs = simulate()?;
-    let Cost {
-        seconds,
-        cpu_seconds,
-        bytes,
-    } = costs.changes;
+    let changes = costs.changes;
     let what = "the leader of 1,000 nodes while 100 tasks change per second";
-    let (load, speed) = (100.0 * cpu_seconds / seconds, bytes / 1e6 / seconds);
+    let load = |name, cpu_seconds: f64| {
+        let percent = 100.0 * cpu_seconds / changes.seconds;
+        Figure::new(name, what, Unit::PercentOfCore, vec![percent])
+    };
+    let speed = changes.bytes / 1e6 / changes.seconds;
     let mut figures = vec![
-        Figure::new("changes-cpu", what, Unit::PercentOfCore, vec![load]).at_most(100.0),
+        load("changes-cpu", changes.cpu_seconds).at_most(100.0),
+        load("changes-planner", changes.planner_seconds),
         Figure::new("changes-sent", what, Unit::MegabytesPerSecond, vec![speed])
             .at_most(MEGABYTES_PER_SECOND_MAX),
     ];
@@ -50,19 +53,14 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
         ),
         ("new-leader", "resume all sessions", costs.new_leader),
     ] {
-        let (cpu, sent) = (format!("{name}-cpu").leak(), format!("{name}-sent").leak());
-        figures.push(Figure::new(
-            cpu,
-            what,
-            Unit::Seconds,
-            vec![cost.cpu_seconds],
-        ));
-        figures.push(Figure::new(
-            sent,
-            what,
-            Unit::Megabytes,
-            vec![cost.bytes / 1e6],
-        ));
+        for (part, unit, value) in [
+            ("cpu", Unit::Seconds, cost.cpu_seconds),
+            ("planner", Unit::Seconds, cost.planner_seconds),
+            ("sent", Unit::Megabytes, cost.bytes / 1e6),
+        ] {
+            let name = format!("{name}-{part}").leak();
+            figures.push(Figure::new(name, what, unit, vec![value]));
+        }
     }
     Ok(figures)
 }

@@ -1,4 +1,4 @@
-//! How many round trips a command takes longer from a distant laptop than on the node.
+//! How much longer a command takes from a distant laptop than on the node.
 use std::net::{SocketAddr, UdpSocket};
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -13,7 +13,7 @@ use crate::figure::{Figure, Unit};
 
 const ROUND_TRIP: Duration = Duration::from_millis(100);
 /// Two round trips, and the time to compute the handshake. A third one would exceed it.
-const ROUND_TRIPS_MAX: f64 = 2.5;
+const LONGER_MAX_MS: f64 = 250.0;
 const ROUNDS: usize = 9;
 
 pub fn run() -> anyhow::Result<Vec<Figure>> {
@@ -39,24 +39,24 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
     let address = relay.local_addr()?.to_string();
     let measure = || {
         laptop(&["login", token.trim(), &address])?;
-        let mut trips = Vec::new();
+        let mut delays = Vec::new();
         for _ in 0..ROUNDS {
             sleep(ROUND_TRIP * 2);
             let longer = laptop(&["service", "ls"])?.saturating_sub(node.time("service ls")?);
-            trips.push(longer.div_duration_f64(ROUND_TRIP));
+            delays.push(longer);
         }
-        anyhow::Ok(trips)
+        anyhow::Ok(delays)
     };
 
-    let trips = scope(|scope| {
+    let delays = scope(|scope| {
         scope.spawn(|| delay(scope, &relay, (node.ip, 2377).into(), &ended));
-        let trips = measure();
+        let delays = measure();
         ended.store(true, Ordering::Relaxed);
-        trips
+        delays
     })?;
-    let description = "what 'service ls' takes longer from a laptop, in round trips of 100 ms";
+    let description = "what 'service ls' takes longer from a laptop, with a round trip of 100 ms";
     Ok(vec![
-        Figure::new("remote", description, Unit::TimesLeast, trips).at_most(ROUND_TRIPS_MAX),
+        Figure::of_durations("remote", description, Unit::Millis, &delays).at_most(LONGER_MAX_MS),
     ])
 }
 
