@@ -10,7 +10,14 @@ use crate::machine::Machine;
 use crate::paths::{is_plain, root};
 
 /// The files that can change the binary, as patterns of git.
-const SOURCES: [&str; 5] = [".", ":!docs", ":!tests", ":!host/xtask", ":!*.md"];
+const SOURCES: [&str; 6] = [
+    ".",
+    ":!docs",
+    ":!tests",
+    ":!host/xtask",
+    ":!*.md",
+    ":!deny.toml",
+];
 
 #[derive(Serialize)]
 pub struct Report {
