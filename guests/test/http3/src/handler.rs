@@ -25,6 +25,9 @@ impl Guest for Service {
         let line = RequestLine::of(&request);
         let count = REQUESTS.get() + 1;
         REQUESTS.set(count);
+        if line.path.contains("?announce") {
+            println!("handler began");
+        }
 
         let value = || line.path.split_once('=').map_or("", |(_, value)| value);
 

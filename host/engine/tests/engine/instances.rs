@@ -12,7 +12,7 @@ use crate::support::{
     HTTP2, HTTP3, HttpClient, NETWORK, Node, Running, TIMEOUT, eventually, get, in_time, rest, send,
 };
 
-const BLOCK_FOREVER: &str = "/block?ms=3600000";
+const BLOCK_FOREVER: &str = "/block?announce&ms=3600000";
 
 async fn run_pool(node: &Node, instances: Instances, change: impl FnOnce(&mut RunSpec)) -> Running {
     let with_pool = |spec: &mut RunSpec| {
@@ -30,6 +30,15 @@ async fn begin(net: &TaskNet, server: &Running, path: &str) -> Connection {
     connection
 }
 
+/// Sends a request with `?announce`, and waits until its handler runs. Until then, a later request can overtake it.
+async fn enter(net: &TaskNet, server: &Running, path: &str) -> Connection {
+    let count = || server.log.text().matches("handler began").count();
+    let before = count();
+    let connection = begin(net, server, path).await;
+    eventually("the handler", || count() > before).await;
+    connection
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn handlers_that_block_or_spin_do_not_stop_other_requests() {
     let node = Node::new();
@@ -38,8 +47,9 @@ async fn handlers_that_block_or_spin_do_not_stop_other_requests() {
     assert_eq!(server.task.usage().instances, 1);
 
     let mut stuck = Vec::new();
-    for path in [BLOCK_FOREVER, "/block-on", "/spin", "/spin", "/spin"] {
-        stuck.push(begin(&net, &server, path).await);
+    let spin = "/spin?announce";
+    for path in [BLOCK_FOREVER, "/block-on?announce", spin, spin, spin] {
+        stuck.push(enter(&net, &server, path).await);
         assert_eq!(get(&net, "web", "/").await.0, 200, "beside {path}");
     }
     assert!(server.task.usage().instances > 5);
@@ -112,7 +122,7 @@ async fn a_trap_fails_only_the_requests_of_its_instance() {
     let server = run_pool(&node, Instances::Auto, |_| {}).await;
 
     assert_eq!(get(&net, "web", "/trap").await.0, 500);
-    let other = begin(&net, &server, "/block?ms=500").await;
+    let other = enter(&net, &server, "/block?announce&ms=500").await;
     assert_eq!(get(&net, "web", "/trap").await.0, 500);
     assert!(rest(other).await.ends_with("blocked\n"));
     assert!(
@@ -134,8 +144,8 @@ async fn a_blocked_instance_is_replaced_if_its_client_leaves_or_the_pool_is_full
     .await;
     let replaced = || server.log.text().matches("was blocked for 1s").count();
 
-    let oldest = begin(&net, &server, BLOCK_FOREVER).await;
-    let newer = begin(&net, &server, BLOCK_FOREVER).await;
+    let oldest = enter(&net, &server, BLOCK_FOREVER).await;
+    let newer = enter(&net, &server, BLOCK_FOREVER).await;
     assert_eq!(get(&net, "web", "/").await.0, 200);
     assert!(rest(oldest).await.starts_with("HTTP/1.0 500 "));
     assert_eq!(replaced(), 1);

@@ -118,9 +118,10 @@ impl Pool {
         let (context, turn) = (self.context.clone(), instance.turn.clone());
         let running = member::run(context, instance, self.queue.seat());
 
+        // On another thread, the instance can answer a request before `spawn` returns.
+        self.context.instances.fetch_add(1, Ordering::Relaxed);
         self.members
             .spawn(self.context.scheduler.run(turn, running));
-        self.context.instances.fetch_add(1, Ordering::Relaxed);
     }
 
     /// A panic of the host ends the whole task.
