@@ -12,6 +12,7 @@ mod multi_node;
 mod nodes;
 mod openapi;
 mod ownership;
+mod quorum;
 mod roles;
 mod services;
 mod standby;

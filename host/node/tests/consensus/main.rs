@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 mod busy_peers;
 mod certificates;
+mod confirming;
 mod crash;
 mod elections;
 mod full_disk;
