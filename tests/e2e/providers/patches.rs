@@ -42,6 +42,27 @@ fn an_edit_moves_a_small_part_of_the_image() {
     });
 }
 
+#[test]
+fn a_manager_whose_disk_is_full_says_so_for_an_image_and_for_a_patch() {
+    let cluster = Cluster::with_managers(2);
+    let laptop = Laptop::of_user(&cluster.nodes[0], "--role deployer --stack shop ci");
+    laptop.ok(&format!(
+        "mkdir site; head -c {FILE_BYTES} /dev/urandom > site/video.bin"
+    ));
+
+    // Each write to the next unfinished files fails. A patch that is refused is followed by the whole image.
+    let unfinished = cluster.nodes[1].data_dir.join("images/unfinished");
+    for (text, numbers) in [("nine", 0..1), ("ten", 2..4)] {
+        for number in numbers {
+            std::os::unix::fs::symlink("/dev/full", unfinished.join(number.to_string())).unwrap();
+        }
+
+        let build = format!("echo {text} > site/index.html; minicloud build -q -t shop_site site");
+        laptop.refused(&build, "the disk of this node is full");
+        laptop.ok(&build);
+    }
+}
+
 /// Everything that the loopback interface of this namespace has carried.
 fn sent_bytes() -> u64 {
     let table = std::fs::read_to_string("/proc/thread-self/net/dev").unwrap();

@@ -4,6 +4,7 @@ use std::io;
 use std::path::Path;
 
 use async_trait::async_trait;
+use bytes::Bytes;
 use minicloud_core::spec::Digest;
 use minicloud_core::state::Role;
 use minicloud_node_registry::limits::IMAGE_BYTES_MAX;
@@ -17,7 +18,7 @@ use tokio_util::io::StreamReader;
 use tracing::debug;
 
 use super::store::{ReceiveError, Store};
-use super::{Images, Patch};
+use super::{ImageError, Images, Patch};
 use crate::limits::{
     IMAGE_READ_TIMEOUT, IMAGE_REPLICATION_TIMEOUT, IMAGE_SEND_WAIT_MAX, IMAGE_WRITE_TIMEOUT,
 };
@@ -30,7 +31,7 @@ enum BlobRequest {
     /// The answer is `Sending` followed by the bytes, `Absent`, or `Refused` if the node is busy.
     Get { digest: Digest },
     /// The answer is `Stored` if the node has the component. Otherwise it is `Send` or `SendPatch`, and `Stored`
-    /// after the bytes. Only managers may send this.
+    /// after the bytes, or `Refused` if its disk fails. Only managers may send this.
     Put {
         digest: Digest,
         size_bytes: u64,
@@ -98,16 +99,28 @@ pub(super) async fn put(
         (BlobAnswer::SendPatch, Some(patch)) => &patch.bytes,
         (other, _) => return Err(unexpected(other)),
     };
-    for chunk in bytes.chunks(SEND_CHUNK_BYTES) {
-        timeout(IMAGE_REPLICATION_TIMEOUT, stream.write_all(chunk)).await??;
+    if let Err(error) = send_bytes(stream, bytes).await {
+        // A peer that cannot store them stops reading, and says why.
+        if error.kind() != io::ErrorKind::TimedOut
+            && let Ok(refused @ BlobAnswer::Refused(_)) = answer(stream).await
+        {
+            return Err(unexpected(refused));
+        }
+        return Err(error);
     }
 
     // On a slow network, the last megabyte is still on its way.
-    stream.shutdown().await?;
     match timeout(IMAGE_REPLICATION_TIMEOUT, frame::expect(stream)).await?? {
         BlobAnswer::Stored => Ok(()),
         other => Err(unexpected(other)),
     }
+}
+
+async fn send_bytes(stream: &mut BoxStream, bytes: &[u8]) -> io::Result<()> {
+    for chunk in bytes.chunks(SEND_CHUNK_BYTES) {
+        timeout(IMAGE_REPLICATION_TIMEOUT, stream.write_all(chunk)).await??;
+    }
+    stream.shutdown().await
 }
 
 async fn answer(stream: &mut BoxStream) -> io::Result<BlobAnswer> {
@@ -230,36 +243,40 @@ impl BlobService {
             return frame::write(stream, &BlobAnswer::Stored).await;
         }
 
-        match base {
+        let stored = match base {
             Some(base) if self.0.local(base).await?.is_some() => {
                 frame::write(stream, &BlobAnswer::SendPatch).await?;
-                self.take_patch(stream, digest, base).await?;
+                let component = self.receive_patch(stream, digest, base).await?;
+                self.0.shared.store.write(digest, &component).await
             }
             _ => {
                 frame::write(stream, &BlobAnswer::Send).await?;
-                receive(stream, &self.0.shared.store, digest, size_bytes).await?;
+                match receive(stream, &self.0.shared.store, digest, size_bytes).await {
+                    Ok(path) => Ok(path),
+                    Err(ReceiveError::Disk(error)) => Err(error),
+                    Err(ReceiveError::Source(error)) => return Err(error),
+                }
             }
-        }
-        frame::write(stream, &BlobAnswer::Stored).await
+        };
+
+        let answer = match stored {
+            Ok(_) => BlobAnswer::Stored,
+            Err(error) => BlobAnswer::Refused(ImageError::Store(error).to_string()),
+        };
+        frame::write(stream, &answer).await
     }
 
-    async fn take_patch(
+    async fn receive_patch(
         &self,
         stream: &mut BoxStream,
         digest: Digest,
         base: Digest,
-    ) -> io::Result<()> {
+    ) -> io::Result<Bytes> {
         let (mut source, mut bytes) = (stream.take(IMAGE_BYTES_MAX), Vec::new());
         while timeout(IMAGE_READ_TIMEOUT, source.read_buf(&mut bytes)).await?? > 0 {}
 
         let bytes = bytes.into();
         let component = self.0.patched(&Patch { base, bytes }, digest).await?;
-        let component = component.ok_or(io::ErrorKind::InvalidData)?;
-        self.0
-            .shared
-            .store
-            .write(digest, &component)
-            .await
-            .map(drop)
+        Ok(component.ok_or(io::ErrorKind::InvalidData)?)
     }
 }

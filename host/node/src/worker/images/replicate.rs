@@ -51,7 +51,7 @@ impl Images {
             let done = done.clone();
             crate::spawn(async move {
                 let pushed = push(&*peers, node, digest, &component, patch.as_ref()).await;
-                let _ = done.send(pushed).await;
+                let _ = done.send((node, pushed)).await;
             });
         }
         drop(done);
@@ -60,8 +60,8 @@ impl Images {
         let mut reason = "no other manager is known".to_owned();
         while copies < wanted {
             match stored.recv().await {
-                Some(Ok(())) => copies += 1,
-                Some(Err(error)) => reason = error.to_string(),
+                Some((_, Ok(()))) => copies += 1,
+                Some((node, Err(error))) => reason = format!("manager {node}: {error}"),
                 None => {
                     return Err(ImageError::TooFewCopies {
                         stored: copies + 1,
