@@ -2,6 +2,7 @@
 //!
 //! Visitors read and write through each server, while a developer deploys edits and makes backups. Nothing is broken
 //! on purpose, so every election, failover and failed request is a defect. `MINICLOUD_SOAK_MINUTES` sets the time.
+mod history;
 mod usage;
 mod visitors;
 
@@ -47,7 +48,11 @@ fn small_servers_far_apart_stay_calm() {
 
     timed("the guide", || follow_page(laptop));
     timed("the first deployment", || deploy_application(laptop));
-    let earlier_events = events(laptop);
+    let mut earlier_events = events(laptop);
+    for _ in 0..history::PARTS {
+        timed("a part of the history", || history::add(&world.servers[0]));
+        earlier_events.extend(events(laptop));
+    }
 
     let has_ended = AtomicBool::new(false);
     let (rounds, visits) = std::thread::scope(|scope| {
@@ -146,22 +151,20 @@ fn events(laptop: &Laptop) -> Vec<Value> {
         laptop,
         "minicloud events --since 24h --until 0s --format json",
     );
-    Vec::from_iter(
-        lines
-            .lines()
-            .map(|line| serde_json::from_str(line).unwrap()),
-    )
+    let lines = lines.lines().map(|line| line.parse::<Value>().unwrap());
+    Vec::from_iter(lines.filter(|line| line["missed"].is_null()))
 }
 
 /// The first leader must stay from the start. Volumes must be calm once they have their copies.
-fn disturbances(earlier: &[Value], all: &[Value]) -> Vec<String> {
+fn disturbances(earlier: &[Value], later: &[Value]) -> Vec<String> {
     let settled = earlier.last().unwrap()["index"].as_u64();
     let is_disturbance = |event: &&Value| match event["action"].as_str().unwrap() {
         "leader_changed" => event["detail"] != "leads in term 1",
         "down" | "failed" | "rejected" | "orphaned" | "unhealthy" => true,
         _ => event["type"] == "volume" && event["index"].as_u64() > settled && !is_snapshot(event),
     };
-    Vec::from_iter(all.iter().filter(is_disturbance).map(Value::to_string))
+    let all = earlier.iter().chain(later);
+    Vec::from_iter(all.filter(is_disturbance).map(Value::to_string))
 }
 
 /// A deployment takes a snapshot before its migrations.

@@ -38,12 +38,10 @@ impl Usage {
 }
 
 /// Compares the mean of the last third of the rounds with that of the second one. Caches fill in the first.
-///
-/// The audit log, the answers for repeated requests and the log of Raft still grow then, by about 20 MiB until their limits.
 pub fn problems(servers: &[Server], rounds: &[Vec<Usage>], memory_bytes: u64) -> Vec<String> {
     type Quantity = (&'static str, fn(&Usage) -> u64, u64);
     let allowed_growth: [Quantity; 3] = [
-        ("memory", |usage| usage.memory_mib, 16),
+        ("memory", |usage| usage.memory_mib, 10),
         ("open files", |usage| usage.files, 8),
         ("disk", |usage| usage.other_disk_mib, 16),
     ];
