@@ -18,6 +18,7 @@ const CALLER_PORT: u16 = 8081;
 const V0_2: &str = "0.2.0";
 const V0_3: &str = "0.3.0";
 const V0_4: &str = "0.4.0";
+const V0_5: &str = "0.5.0";
 
 /// Returns the program of a release, which `cargo xtask old-versions` builds in the target
 /// directory. Returns `None`, and reports the test as skipped, if it was not built.
@@ -94,6 +95,13 @@ fn a_cluster_of_version_0_3_is_upgraded_without_a_failed_request() {
 fn a_cluster_of_version_0_4_is_upgraded_without_a_failed_request() {
     let Some(old) = old_program(V0_4) else { return };
     upgraded_cluster(&old, V0_4);
+}
+
+#[test]
+#[ignore = "needs version 0.5.0; cargo xtask test --full builds it and runs this"]
+fn a_cluster_of_version_0_5_is_upgraded_without_a_failed_request() {
+    let Some(old) = old_program(V0_5) else { return };
+    upgraded_cluster(&old, V0_5);
 }
 
 /// Upgrades a cluster while it answers requests.

@@ -39,9 +39,11 @@ impl ClusterVersion {
     /// The data of a removed volume is kept for a while.
     /// A record says to which stack an object belongs. The cluster has deployments, previews and single sign-on.
     pub const V0_5: ClusterVersion = ClusterVersion { major: 0, minor: 5 };
+    /// The version in development.
+    pub const V0_6: ClusterVersion = ClusterVersion { major: 0, minor: 6 };
 
     /// The highest cluster version that this program supports.
-    pub const CURRENT: ClusterVersion = ClusterVersion::V0_5;
+    pub const CURRENT: ClusterVersion = ClusterVersion::V0_6;
 
     /// Returns the highest cluster version that a program supports: program `0.3.1` supports 0.3.
     pub fn of_program(version: &str) -> Option<ClusterVersion> {

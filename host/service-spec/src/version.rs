@@ -16,6 +16,15 @@ const SETTINGS_OF_0_4: [&str; 8] = [
     "update_max_error_ppm",
     "update_max_latency_ms",
 ];
+/// The settings that version 0.5 has added.
+const SETTINGS_OF_0_5: [&str; 6] = [
+    "entrypoint",
+    "workdir",
+    "share_volumes",
+    "beside",
+    "no_routes",
+    "spares_disk",
+];
 
 /// A manager with an older version would apply the spec without such a setting.
 pub fn check_version(state: &ClusterState, spec: &ServiceSpec) -> Result<(), SpecError> {
@@ -76,8 +85,10 @@ pub fn check_version(state: &ClusterState, spec: &ServiceSpec) -> Result<(), Spe
 fn first_version_with(setting: &str) -> ClusterVersion {
     if SETTINGS_OF_0_4.contains(&setting) {
         ClusterVersion::V0_4
-    } else {
+    } else if SETTINGS_OF_0_5.contains(&setting) {
         ClusterVersion::V0_5
+    } else {
+        ClusterVersion::V0_6
     }
 }
 

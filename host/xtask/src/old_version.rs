@@ -21,14 +21,20 @@ const V0_3: Release = Release {
     version: "0.3.0",
     commit: "3fa016c",
 };
-pub const LATEST: Release = Release {
+const V0_4: Release = Release {
     version: "0.4.0",
     commit: "fe804916",
+};
+pub const V0_5: Release = Release {
+    version: "0.5.0",
+    commit: "c467200e",
 };
 
 /// Builds the programs from which clusters can be upgraded, unless they exist.
 pub fn old_versions() -> anyhow::Result<()> {
-    [V0_2, V0_3, LATEST].into_iter().try_for_each(old_version)
+    [V0_2, V0_3, V0_4, V0_5]
+        .into_iter()
+        .try_for_each(old_version)
 }
 
 /// If the clone does not contain the commit, this prints a note, and the tests are skipped.

@@ -1,7 +1,7 @@
 //! `cargo xtask semver`: compares the public interfaces of the libraries with those of the last release.
 use std::fs;
 
-use crate::old_version::LATEST;
+use crate::old_version::V0_5;
 use crate::{run, setup};
 
 /// The folders in `host` that have no library for users.
@@ -30,7 +30,7 @@ pub fn semver(folders: &[String]) -> anyhow::Result<()> {
         "semver-checks",
         "--release-type=minor",
         "--baseline-rev",
-        LATEST.commit,
+        V0_5.commit,
     ];
     let packages = Vec::from_iter(
         folders
