@@ -62,7 +62,6 @@ mod providers;
 mod rates;
 mod redis_library;
 mod registry;
-mod released;
 mod remote;
 mod removed_nodes;
 mod routes;

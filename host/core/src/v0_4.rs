@@ -1,5 +1,5 @@
 //! The closed types of version 0.4 that have an open successor, and the functions that use them. Programs that
-//! were written against 0.4 use them, and `tests/released` checks them. They leave out newer kinds of rows.
+//! were written against 0.4 use them. They leave out newer kinds of rows.
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};

@@ -1,5 +1,5 @@
 //! The public names of version 0.2 that have since moved or changed. Programs that were written
-//! against 0.2 use them, and `tests/released` checks them. Our own code does not use them.
+//! against 0.2 use them. Our own code does not use them.
 
 const OFFERED_P2: &[&str] = &[
     "wasi:io/error",

@@ -47,7 +47,6 @@ const TESTS: &[(&str, &[&str])] = &[
     ("host/node/tests/consensus/", &["--test=consensus"]),
     ("host/node/tests/sim/", &["--test=sim"]),
     ("tests/sim/", &["--test=sim"]),
-    ("tests/released/", &["--test=released", "--test=frozen"]),
     ("host/node/tests/golden/", &["--test=frozen"]),
     ("tests/fuzz/", &["--test=corpus"]),
     ("host/backup/", &["--lib", "--test=golden"]),

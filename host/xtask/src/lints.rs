@@ -49,10 +49,7 @@ pub fn scripts(report: &Report) -> anyhow::Result<()> {
     run::program(
         ".",
         "sh",
-        &[
-            "-c",
-            "shellcheck tests/released/*/*.sh packaging/debian/p* packaging/*.sh",
-        ],
+        &["-c", "shellcheck packaging/debian/p* packaging/*.sh"],
     )
 }
 

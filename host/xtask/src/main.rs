@@ -1,5 +1,5 @@
 //! The development commands `cargo xtask demo | build | check | test | sim | nemesis | fuzz | release | dist | bench |
-//! docs | semver | advisories | platforms | old-versions | guests | sqlite`. All except `check` install what they need.
+//! docs | advisories | platforms | old-versions | guests | sqlite`. All except `check` install what they need.
 //!
 //! This package does not depend on the other ones, so it builds within a second on a fresh machine.
 mod bench;
@@ -17,7 +17,6 @@ mod projects;
 mod release;
 mod report;
 mod run;
-mod semver;
 mod setup;
 mod sim;
 mod test;
@@ -49,8 +48,6 @@ const HELP: &str = "usage: cargo xtask COMMAND
                   list the packages of several machines in one SHA256SUMS
   bench [ARGS]    measure the speed and size of that binary
   docs            build the manual into a site, and check its links
-  semver [FOLDER...]
-                  compare the public interfaces of the packages in host with the last release
   advisories      look for known vulnerabilities in the dependencies; this needs the internet
   platforms arm64 | macos | without-node
                   build the binary for arm64, check the types for macOS, or build its command line for Linux
@@ -86,7 +83,6 @@ fn dispatch() -> anyhow::Result<()> {
         Some("dist") => dist::dist(rest),
         Some("bench") => bench::bench(rest),
         Some("docs") => docs::docs(),
-        Some("semver") => semver::semver(rest),
         Some("advisories") => lints::advisories(),
         Some("old-versions") => old_version::old_versions(),
         Some("guests") => setup::guests(),

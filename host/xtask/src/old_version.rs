@@ -8,9 +8,9 @@ use crate::run;
 
 /// A version and its commit. The repository has no tags.
 #[derive(Clone, Copy)]
-pub struct Release {
+struct Release {
     version: &'static str,
-    pub commit: &'static str,
+    commit: &'static str,
 }
 
 const V0_2: Release = Release {
@@ -25,7 +25,7 @@ const V0_4: Release = Release {
     version: "0.4.0",
     commit: "fe804916",
 };
-pub const V0_5: Release = Release {
+const V0_5: Release = Release {
     version: "0.5.0",
     commit: "c467200e",
 };

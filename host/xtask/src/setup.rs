@@ -17,8 +17,8 @@ pub use peers::{docker, peer_program, peers, wasmtime};
 pub use servers::debian_server;
 pub use sqlite::{NODE_WORKSPACE, SQLITE_WORKSPACE, lint_node, native_sqlite, sqlite};
 pub use tools::{
-    build_tools, cargo_about, cargo_deny, cargo_semver_checks, cargo_zigbuild, go, lychee, mdbook,
-    mypy, mypy_with_frameworks, python_clients, ruff, servers,
+    build_tools, cargo_about, cargo_deny, cargo_zigbuild, go, lychee, mdbook, mypy,
+    mypy_with_frameworks, python_clients, ruff, servers,
 };
 
 const WASM_TARGET: &str = "wasm32-wasip2";

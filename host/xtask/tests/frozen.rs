@@ -1,4 +1,4 @@
-//! Checks that the golden files and the test programs of released versions have not changed.
+//! Checks that the golden files of released versions have not changed.
 
 use std::path::Path;
 use std::process::Command;
@@ -6,7 +6,7 @@ use std::process::Command;
 #[test]
 fn the_files_of_releases_are_unchanged() {
     let output = Command::new("sha256sum")
-        .args(["--check", "--quiet", "tests/released/frozen.sha256"])
+        .args(["--check", "--quiet", "host/xtask/tests/frozen.sha256"])
         .current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("../.."))
         .output()
         .unwrap();

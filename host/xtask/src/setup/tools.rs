@@ -210,11 +210,6 @@ pub fn cargo_about() -> anyhow::Result<String> {
     rust_program_with("cargo-about", "0.9.3", &options)
 }
 
-/// Returns the path of the program that compares public interfaces.
-pub fn cargo_semver_checks() -> anyhow::Result<String> {
-    rust_program("cargo-semver-checks", "0.51.0")
-}
-
 /// Returns the path of the program that builds the site of the manual.
 pub fn mdbook() -> anyhow::Result<String> {
     rust_program("mdbook", "0.5.2")
