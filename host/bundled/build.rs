@@ -72,6 +72,7 @@ fn build() -> Result<(), String> {
         "guests/Cargo.toml",
         "guests/Cargo.lock",
         "guests/.cargo/config.toml",
+        "host/keys",
         "host/shell",
         "adapters/python/wit/trust.wit",
         "adapters/ruby/interpreter.wit",

@@ -2,6 +2,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use minicloud_keys::Obstacle;
+
 /// The setting with which a user skips a program, a package or a line, for messages.
 pub(crate) const SKIP: &str = "'skip' in x-minicloud, or --skip";
 /// So many names are shown in one note.
@@ -22,6 +24,13 @@ pub struct Findings {
 impl Findings {
     pub fn obstacle(&mut self, text: impl Into<String>) {
         add(&mut self.obstacles, text.into());
+    }
+
+    /// Adds an obstacle in the settings of another tool, unless the user has accepted it. `at` is its place.
+    pub fn refuse(&mut self, at: &str, obstacle: &Obstacle, skip: &[String]) {
+        if !obstacle.is_skipped(skip) {
+            self.obstacle(format!("{at}: {obstacle}"));
+        }
     }
 
     pub fn note(&mut self, text: impl Into<String>) {

@@ -27,6 +27,7 @@ use bytes::Bytes;
 use minicloud_client::image::ImageDefaults;
 use minicloud_core::image_sections;
 use minicloud_core::spec::Digest;
+use minicloud_keys::SKIP_VARIABLE;
 use sha2::{Digest as _, Sha256};
 
 pub use componentize::{World, run as componentize};
@@ -87,6 +88,10 @@ fn compile(plan: Plan, job: &Job) -> anyhow::Result<(Output, ImageDefaults)> {
         plan.findings.warnings.iter().for_each(|it| job.warn(it));
     }
     plan.findings.check()?;
+
+    if let Some(names) = plan.options.skipped_keys().filter(|_| plan.has_programs()) {
+        plan.defaults.env.insert(SKIP_VARIABLE.to_owned(), names);
+    }
 
     let provider = plan.provider;
     let tools = provider.install(&plan, job)?;

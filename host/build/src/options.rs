@@ -14,7 +14,7 @@ pub struct Options {
     pub requires_dockerfile: bool,
     /// The stage that becomes the image.
     pub target: Option<String>,
-    /// The programs, packages and line numbers that the build leaves out.
+    /// The programs, packages and line numbers that the build leaves out, and the keys of other tools, as `TOOL:KEY`.
     pub skip: Vec<String>,
     /// How a service starts the image. Without it, the command of the image is checked.
     pub start: Option<Start>,
@@ -30,4 +30,13 @@ pub enum Dockerfile {
     Path(PathBuf),
     Text(String),
     Ignored,
+}
+
+impl Options {
+    /// The skipped keys, for the programs of a task that read settings themselves.
+    pub(crate) fn skipped_keys(&self) -> Option<String> {
+        let names = self.skip.iter().filter(|name| name.contains(':'));
+        let names = Vec::from_iter(names.map(String::as_str));
+        (!names.is_empty()).then(|| names.join(","))
+    }
 }

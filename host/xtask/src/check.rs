@@ -24,6 +24,7 @@ const TESTS: &[(&str, &[&str])] = &[
     ("host/client/", &["--lib", "--test=api"]),
     ("host/compose/", &["--lib", "--test=cases"]),
     ("host/heap/", &["--lib", "--test=heap", "--test=trim"]),
+    ("host/keys/", &["--lib"]),
     ("host/mount/", &["--lib", "--test=engine"]),
     ("host/main/", &["--bins"]),
     ("tests/bench/", &["--bins"]),
