@@ -8,8 +8,9 @@ mod production;
 mod sandbox;
 
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
+use crate::support::deadline::Deadline;
 use chapter::Step;
 use sandbox::{CommandResult, Sandbox};
 
@@ -154,12 +155,12 @@ fn check_chapter(file: &str) {
     reason = "visible with --nocapture and if the test fails"
 )]
 fn run_step(sandbox: &mut Sandbox, step: &Step, timeout: Duration) -> Result<(), String> {
-    let deadline = Instant::now() + timeout;
+    let mut deadline = Deadline::after(timeout);
     loop {
         let result = sandbox.run(step);
         let difference = difference(step, &result);
 
-        let can_retry = step.matching.eventually && Instant::now() <= deadline;
+        let can_retry = step.matching.eventually && !deadline.has_passed();
         if difference.is_some() && can_retry {
             std::thread::sleep(RETRY_INTERVAL);
             continue;

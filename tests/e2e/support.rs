@@ -1,4 +1,5 @@
 //! Clusters for tests: real nodes on loopback addresses. They are killed when the test ends.
+pub mod deadline;
 pub mod distance;
 pub mod gems;
 pub mod laptop;
@@ -22,9 +23,10 @@ use std::time::{Duration, Instant};
 use rustix::process::{Pid, Signal, kill_process, test_kill_process};
 use serde_json::Value;
 
+use deadline::Deadline;
 use subnet::Subnet;
 
-/// The longest that a test waits for one condition. It is long because test machines are busy.
+/// The longest that a test waits for one condition. A [`Deadline`] stretches it on a busy machine.
 pub const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The longest that one command may take. Some compile large components without optimisation.
@@ -178,7 +180,7 @@ impl Node {
         let (sender, output) = std::sync::mpsc::channel();
         std::thread::spawn(move || sender.send(process.output()));
 
-        match output.recv_timeout(COMMAND_TIMEOUT) {
+        match Deadline::after(COMMAND_TIMEOUT).receive(&output) {
             Ok(output) => output.expect("the binary starts"),
             Err(_) => panic!("this did not end within {COMMAND_TIMEOUT:?}: {command}"),
         }
@@ -361,12 +363,12 @@ pub fn wait_until(what: &str, mut condition: impl FnMut() -> bool) {
 }
 
 fn wait<T>(timeout: Duration, mut look: impl FnMut() -> Option<T>) -> Option<T> {
-    let started = Instant::now();
+    let (started, mut deadline) = (Instant::now(), Deadline::after(timeout));
     loop {
         if let Some(found) = look() {
             return Some(found);
         }
-        if started.elapsed() > timeout {
+        if deadline.has_passed() {
             return None;
         }
 

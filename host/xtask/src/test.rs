@@ -15,8 +15,9 @@ use crate::setup::{self, MissingPackages};
 use crate::test_programs::{self, Shown, TestProgram};
 use crate::{lints, platforms, projects, run};
 
-/// Tests on clusters mostly wait, so a small machine runs more of them than it has cores.
-const TEST_THREADS_MIN: usize = 8;
+/// Tests on clusters also wait, so a small machine runs more of them than it has cores. With more, each of their nodes
+/// would get so little CPU time that it misses its heartbeats.
+const TEST_THREADS_MIN: usize = 6;
 /// The program with the tests on real clusters.
 const END_TO_END: &str = "e2e";
 /// Names the binary for the tests on clusters.
@@ -25,8 +26,8 @@ const PROGRAM_VARIABLE: &str = "MINICLOUD_TEST_PROGRAM";
 const MEASURING: &str = "engine";
 /// The programs that mostly wait for timers. They run beside the others.
 const WAITING: [&str; 4] = ["api", "consensus", "control", "net"];
-/// The programs that only compute, and do not depend on real time. They run in the background, with
-/// the CPU time that the other tests leave.
+/// The programs that only compute, and do not depend on real time. They run in the background, one test
+/// at a time, with the CPU time that the other tests leave.
 const COMPUTING: [&str; 3] = ["sim", "properties", "minicloud_node_volumes"];
 /// The guests always use their own target directory, whatever `CARGO_TARGET_DIR` says.
 const GUESTS: [&str; 3] = ["--all-targets", "--target-dir", "target"];
@@ -49,9 +50,7 @@ fn ordinary(report: &Report, packages: MissingPackages) -> anyhow::Result<()> {
         in_one_process(report, &programs)?;
         on_clusters(report, end_to_end(&programs)?, &[])
     };
-    beside(in_foreground, || {
-        compute(report, &programs, &[&threads_option()])
-    })
+    beside(in_foreground, || compute(report, &programs, &[]))
 }
 
 /// Runs the tests on clusters with this binary.
@@ -158,7 +157,7 @@ fn threads_option() -> String {
 pub fn selected(report: &Report, programs: &[TestProgram]) -> anyhow::Result<()> {
     beside(
         || report.step("tests", || in_real_time(report, programs)),
-        || compute(report, programs, &[&threads_option()]),
+        || compute(report, programs, &[]),
     )
 }
 
@@ -208,6 +207,7 @@ fn on_clusters(report: &Report, program: &TestProgram, skipped: &[&str]) -> anyh
 
 /// Runs the programs of [`COMPUTING`] with a low priority.
 fn compute(report: &Report, programs: &[TestProgram], options: &[&str]) -> anyhow::Result<()> {
+    let options = &[options, &["--test-threads=1"]].concat();
     report.step("simulations, in the background", || {
         for program in programs {
             if COMPUTING.contains(&program.name()) {

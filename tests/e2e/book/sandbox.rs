@@ -6,10 +6,11 @@ use std::io::{BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 use std::sync::mpsc::{Receiver, channel};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use super::chapter::{INTERRUPT, Matching, Step};
 use super::output;
+use crate::support::deadline::Deadline;
 use crate::support::programs::{installed, minicloud, run, skip};
 
 /// Timeout of a command. It is long because a build waits for other builds.
@@ -178,10 +179,9 @@ impl Sandbox {
         timeout: Duration,
         is_enough: impl Fn(&[String]) -> bool,
     ) -> CommandResult {
-        let deadline = Instant::now() + timeout;
-        while !is_enough(&lines) {
-            let remaining = deadline.saturating_duration_since(Instant::now());
-            let Ok(line) = self.lines.recv_timeout(remaining) else {
+        let mut deadline = Deadline::after(timeout);
+        while !is_enough(&lines) && !deadline.has_passed() {
+            let Ok(line) = deadline.receive(&self.lines) else {
                 break;
             };
 

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process};
 
+use super::deadline::Deadline;
 use super::{COMMAND_TIMEOUT, TIMEOUT, wait_for, words};
 
 /// A library that changes the clock of a program. It belongs to Debian's package `faketime`.
@@ -179,7 +180,7 @@ impl Background {
 
     #[track_caller]
     fn next_line_within(&self, timeout: Duration) -> Option<String> {
-        match self.lines.recv_timeout(timeout) {
+        match Deadline::after(timeout).receive(&self.lines) {
             Ok(line) => Some(line),
             Err(RecvTimeoutError::Disconnected) => None,
             Err(RecvTimeoutError::Timeout) => panic!("the program wrote no line in {timeout:?}"),

@@ -27,9 +27,11 @@ const FAILURES_MAX: usize = 10;
 const REPORT_INTERVAL: u64 = 500;
 /// The most CPU time of a simulation. Most take a few seconds without optimisation.
 const CPU_TIME_MAX: Duration = Duration::from_secs(5 * 60);
-/// Ends a simulation whose thread is blocked. Others can wait for minutes, because they have a low priority.
-const REAL_TIME_MAX: Duration = Duration::from_secs(30 * 60);
-const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+/// A simulation is blocked if it computes for less than [`PROGRESS_MIN`] in this time. It has no deadline in real time,
+/// because its low priority can slow it down a hundred times.
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(10 * 60);
+const PROGRESS_MIN: Duration = Duration::from_millis(200);
+const CHECK_INTERVAL: Duration = Duration::from_secs(10);
 /// The longest virtual time of a simulation. Afterwards, something waits forever.
 const VIRTUAL_TIME_MAX: Duration = Duration::from_secs(30 * 60);
 
@@ -158,11 +160,14 @@ fn run_in_this_process(seed: u64, log_file: &Path) {
         sender.send(simulated.is_ok())
     });
 
-    let started = Instant::now();
+    let (mut progressed_at, mut computed) = (Instant::now(), cpu_time());
     let outcome = loop {
+        if cpu_time() >= computed + PROGRESS_MIN {
+            (progressed_at, computed) = (Instant::now(), cpu_time());
+        }
+        let may_go_on = computed < CPU_TIME_MAX && progressed_at.elapsed() < PROGRESS_INTERVAL;
         match finished.recv_timeout(CHECK_INTERVAL) {
-            Err(RecvTimeoutError::Timeout)
-                if cpu_time() < CPU_TIME_MAX && started.elapsed() < REAL_TIME_MAX => {}
+            Err(RecvTimeoutError::Timeout) if may_go_on => {}
             outcome => break outcome,
         }
     };
