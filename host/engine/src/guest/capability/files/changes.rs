@@ -14,6 +14,7 @@ use wasmtime_wasi::p2::bindings::filesystem::types::{
 };
 
 use super::locks::is_lock_name;
+use super::locks::linux::Database;
 use super::space::Growth;
 use super::threads::wait_briefly;
 use super::tree::{Entry, FileError};
@@ -136,6 +137,10 @@ pub fn create_directory_at(files: &FilesView<'_>, fd: &Fd, path: String) -> Star
     files.check_create_directory(fd, &path)?;
     let (locks, tag) = (files.locks.clone(), files.mount_tags.get(fd));
     let recorder = files.mount_tags.recorder(fd);
+    let database = Database::of_lock(files, fd, &path);
+    if database.is_some() && !locks.has_room() {
+        return Err(FileError::TooManyOpen.into());
+    }
 
     change_entry(
         files,
@@ -144,9 +149,13 @@ pub fn create_directory_at(files: &FilesView<'_>, fd: &Fd, path: String) -> Star
         created,
         async move |wasi, fd, path| {
             let start = wasi.table.get(&fd)?.clone();
+            let locked = match database {
+                Some(database) => database.lock(wasi, &fd).await?,
+                None => None,
+            };
             wasi.create_directory_at(fd, path.clone()).await?;
             if is_lock_name(&path) {
-                locks.created((tag, path), start, recorder);
+                locks.created((tag, path), start, recorder, locked);
             }
             Ok(())
         },

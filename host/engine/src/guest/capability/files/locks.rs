@@ -3,7 +3,9 @@
 //! WASI has no file locks, so SQLite locks `DB` by creating the folder `DB.lock`. If its instance ends before
 //! it removes that folder, the database would be locked for good. Such a folder is therefore removed when
 //! its instance has ended, and in a volume before the first of its tasks starts. A folder of the host can have live locks of
-//! other programs, so it is not searched.
+//! other programs, so it is not searched. There, the folder also stands for the lock of Linux: see `linux`.
+pub mod linux;
+
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Read};
@@ -53,6 +55,8 @@ struct Lock {
     /// The folder at which the path starts.
     start: Descriptor,
     recorder: Option<Arc<dyn Recorder>>,
+    /// The database, while it has the lock of Linux.
+    _locked: Option<File>,
 }
 
 /// Every change of an instance keeps this alive, so that its locks outlast its last write.
@@ -108,19 +112,28 @@ impl TaskLocks {
 }
 
 impl InstanceLocks {
+    /// Whether the task can hold a further lock.
+    pub fn has_room(&self) -> bool {
+        self.task.held.lock().len() < LOCKS_TRACKED_MAX
+    }
+
     /// Notes that the instance has created a folder.
-    pub fn created(&self, name: LockName, start: Descriptor, recorder: Option<Arc<dyn Recorder>>) {
+    pub fn created(
+        &self,
+        name: LockName,
+        start: Descriptor,
+        recorder: Option<Arc<dyn Recorder>>,
+        locked: Option<File>,
+    ) {
         let mut held = self.task.held.lock();
-        if held.len() < LOCKS_TRACKED_MAX || held.contains_key(&name) {
-            let instance = self.number;
-            held.insert(
-                name,
-                Lock {
-                    instance,
-                    start,
-                    recorder,
-                },
-            );
+        if held.len() < LOCKS_TRACKED_MAX || held.contains_key(&name) || locked.is_some() {
+            let lock = Lock {
+                instance: self.number,
+                start,
+                recorder,
+                _locked: locked,
+            };
+            held.insert(name, lock);
             self.has_locked.store(true, Ordering::Relaxed);
         }
     }
