@@ -20,6 +20,13 @@ pub struct Request<'a> {
 }
 
 impl Request<'_> {
+    pub fn path_and_query(&self) -> (&str, Option<&str>) {
+        match self.target.split_once('?') {
+            Some((path, query)) => (path, Some(query)),
+            None => (self.target, None),
+        }
+    }
+
     /// The values of a header, joined by commas.
     pub fn header(&self, name: &str) -> Option<String> {
         (self.headers)(name)
@@ -29,7 +36,7 @@ impl Request<'_> {
 /// A response. For `HEAD`, the caller leaves out the body.
 pub struct Answer {
     pub status: u16,
-    pub headers: Vec<(&'static str, Cow<'static, str>)>,
+    pub headers: Vec<(Cow<'static, str>, Cow<'static, str>)>,
     pub body: Body,
 }
 
@@ -62,7 +69,7 @@ impl Answer {
 
     #[must_use]
     pub fn header(mut self, name: &'static str, value: impl Into<Cow<'static, str>>) -> Self {
-        self.headers.push((name, value.into()));
+        self.headers.push((name.into(), value.into()));
         self
     }
 

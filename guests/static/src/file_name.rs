@@ -14,15 +14,18 @@ const CLASS_CHANGES_MIN: usize = 3;
 
 /// Returns the value of `Content-Type`. Text is assumed to be UTF-8.
 pub fn content_type(name: &str) -> String {
-    let guess = mime_guess::from_path(name).first_raw();
+    known_content_type(name).unwrap_or_else(|| "application/octet-stream".to_owned())
+}
 
-    match guess.unwrap_or("application/octet-stream") {
+/// The same, if the name has a known extension.
+pub fn known_content_type(name: &str) -> Option<String> {
+    Some(match mime_guess::from_path(name).first_raw()? {
         // An XML document declares its own encoding.
         "text/xml" => "application/xml".to_owned(),
         "application/javascript" => "text/javascript; charset=utf-8".to_owned(),
         text if text.starts_with("text/") => format!("{text}; charset=utf-8"),
         other => other.to_owned(),
-    }
+    })
 }
 
 /// Returns the value of `Cache-Control`.

@@ -89,6 +89,10 @@ impl Folder {
         }
     }
 
+    pub fn has_folder(&self, name: &str) -> bool {
+        self.root.join(name).is_dir()
+    }
+
     /// Returns the file with this name, if it exists and is public.
     pub fn find(&mut self, name: &str) -> io::Result<Option<Rc<Entry>>> {
         if !self.immutable {

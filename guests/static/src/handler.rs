@@ -1,12 +1,14 @@
 //! The `wasi:http/handler` export. One long-lived instance serves many requests at the same time.
 
 use crate::answer::{self, Answer, Body};
+use crate::rules::Locations;
 use crate::settings::Settings;
 use crate::site::Site;
 use guest_common::log;
 use guest_common::serve::RequestLine;
 use std::cell::RefCell;
 use std::path::Path;
+use std::rc::Rc;
 use std::time::SystemTime;
 use wasip3::exports::http::handler::Guest;
 use wasip3::http::types::{ErrorCode, Fields, Method, Request, Response};
@@ -59,15 +61,18 @@ impl Guest for StaticService {
 
 impl Server {
     fn start() -> Result<Self, String> {
-        let settings = Settings::read(|name| std::env::var(name).ok())?;
+        let variable = |name: &str| std::env::var(name).ok();
+        let settings = Settings::read(variable)?;
         if !Path::new(ROOT).is_dir() {
             return Err(format!(
                 "no files to serve: mount a folder at {ROOT}, or make an image of it with 'minicloud build'"
             ));
         }
 
+        let mut site = Site::new(ROOT.into(), settings);
+        site.locations = Locations::read(ROOT.as_ref(), variable)?.map(Rc::new);
         Ok(Self {
-            site: RefCell::new(Site::new(ROOT.into(), settings)),
+            site: RefCell::new(site),
             settings,
         })
     }
@@ -109,7 +114,7 @@ fn header(headers: &Fields, name: &str) -> Option<String> {
 fn fields(answer: &Answer) -> Vec<(String, Vec<u8>)> {
     let headers = answer.headers.iter();
     headers
-        .map(|(name, value)| ((*name).to_owned(), value.as_bytes().to_vec()))
+        .map(|(name, value)| (name.to_string(), value.as_bytes().to_vec()))
         .collect()
 }
 

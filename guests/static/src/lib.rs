@@ -9,6 +9,7 @@ pub mod conditions;
 pub mod encoding;
 pub mod file_name;
 pub mod folder;
+pub mod rules;
 pub mod settings;
 pub mod site;
 pub mod url_path;

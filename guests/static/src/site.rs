@@ -1,8 +1,9 @@
 //! Decides which file answers a request, and with which status and headers.
 
-use crate::answer::{Answer, Request};
+use crate::answer::{Answer, Body, Request};
 use crate::conditions::{self, Selection};
 use crate::folder::{Entry, Folder};
+use crate::rules::{self, Locations, Outcome};
 use crate::settings::Settings;
 use crate::{encoding, file_name, url_path};
 use std::io;
@@ -20,6 +21,8 @@ const VARY_UNKNOWN: &str = "accept, accept-encoding, sec-fetch-mode";
 /// A folder that is served.
 pub struct Site {
     folder: Folder,
+    /// With these, the site answers as nginx would.
+    pub locations: Option<Rc<Locations>>,
     fallback: Option<bool>,
     /// Whether routes may repeat an answer without asking again.
     is_constant: bool,
@@ -37,7 +40,7 @@ enum Route {
 enum Role {
     Requested,
     Fallback,
-    NotFoundPage,
+    ErrorPage(u16),
 }
 
 impl Site {
@@ -45,6 +48,7 @@ impl Site {
     pub fn new(root: PathBuf, settings: Settings) -> Self {
         Self {
             folder: Folder::new(root, settings),
+            locations: None,
             fallback: settings.fallback,
             is_constant: settings.immutable && !settings.access_log,
         }
@@ -60,6 +64,9 @@ impl Site {
             return Ok(Some(answer));
         }
 
+        if let Some(locations) = self.locations.clone() {
+            return self.answer_by_rules(request, &locations);
+        }
         Ok(Some(match self.route(request)? {
             Route::File(entry, role) => return self.send(request, &entry, role),
             Route::Redirect(url) => Answer::text(301, "moved").header("location", url),
@@ -67,11 +74,58 @@ impl Site {
         }))
     }
 
-    fn route(&mut self, request: &Request<'_>) -> io::Result<Route> {
-        let (path, query) = match request.target.split_once('?') {
-            Some((path, query)) => (path, Some(query)),
-            None => (request.target, None),
+    fn answer_by_rules(
+        &mut self,
+        request: &Request<'_>,
+        locations: &Locations,
+    ) -> io::Result<Option<Answer>> {
+        let (path, query) = request.path_and_query();
+        let Some(path) = url_path::normalise(path) else {
+            return Ok(Some(Answer::text(400, "invalid path")));
         };
+        let Some(decision) = locations.decide(path.clone(), &mut self.folder)? else {
+            return Ok(Some(Answer::text(404, "not found")));
+        };
+
+        let answer = match decision.outcome {
+            Outcome::File(entry) => {
+                // A fallback answers any number of paths, so routes must not keep it.
+                let is_requested = decision.path == path
+                    || path.ends_with('/') && decision.path.starts_with(&path);
+                let role = match decision.status {
+                    Some(status) if status != 200 => Role::ErrorPage(status),
+                    _ if is_requested => Role::Requested,
+                    _ => Role::Fallback,
+                };
+                self.send(request, &entry, role)?
+            }
+            Outcome::Folder => {
+                let url = url_path::folder_url(decision.path.trim_matches('/'), query);
+                Some(Answer::text(301, "moved").header("location", url))
+            }
+            Outcome::Text(status @ (301..=303 | 307 | 308), url) => {
+                Some(Answer::text(status, "moved").header("location", url.to_owned()))
+            }
+            Outcome::Status(status @ (204 | 304)) | Outcome::Text(status @ (204 | 304), _) => {
+                Some(Answer::new(status))
+            }
+            Outcome::Text(status, text) => {
+                let known = file_name::known_content_type(&decision.path);
+                let content_type = known.unwrap_or_else(|| decision.location.reply_type.clone());
+                let body = Body::Memory(text.as_bytes().into(), 0..text.len());
+                Some(Answer::new(decision.status.unwrap_or(status)).content(content_type, body))
+            }
+            Outcome::Status(status) => Some(Answer::text(status, &format!("status {status}"))),
+        };
+
+        Ok(answer.map(|mut answer| {
+            rules::add_headers(decision.location, &mut answer);
+            answer
+        }))
+    }
+
+    fn route(&mut self, request: &Request<'_>) -> io::Result<Route> {
+        let (path, query) = request.path_and_query();
         let Some(name) = url_path::decode(path) else {
             return self.not_found();
         };
@@ -112,7 +166,7 @@ impl Site {
     fn not_found(&mut self) -> io::Result<Route> {
         let page = self.folder.find(NOT_FOUND_PAGE)?;
         Ok(page.map_or(Route::NotFound, |page| {
-            Route::File(page, Role::NotFoundPage)
+            Route::File(page, Role::ErrorPage(404))
         }))
     }
 
@@ -133,7 +187,7 @@ impl Site {
             Role::Requested => answer
                 .header("cache-control", entry.cache_control)
                 .header("vary", "accept-encoding"),
-            Role::Fallback | Role::NotFoundPage => answer
+            Role::Fallback | Role::ErrorPage(_) => answer
                 .header("cache-control", file_name::REVALIDATE)
                 .header("vary", VARY_UNKNOWN),
         };
@@ -144,12 +198,14 @@ impl Site {
 
         // Conditions and ranges apply only to a response that would otherwise succeed.
         let mut selection = Selection::Whole;
-        if role == Role::NotFoundPage {
-            answer.status = 404;
+        if let Role::ErrorPage(status) = role {
+            answer.status = status;
         } else {
             selection = conditions::select(request, etag.as_deref(), size);
             answer = answer.header("accept-ranges", "bytes");
-            answer.headers.extend(etag.map(|tag| ("etag", tag.into())));
+            answer
+                .headers
+                .extend(etag.map(|tag| ("etag".into(), tag.into())));
         }
 
         let range = match selection {

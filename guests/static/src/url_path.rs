@@ -36,6 +36,31 @@ pub fn decode(path: &str) -> Option<String> {
     (name.len() <= NAME_BYTES_MAX).then_some(name)
 }
 
+/// Decodes a path as nginx does before it matches locations. Returns `None` if no file can have it.
+pub fn normalise(path: &str) -> Option<String> {
+    let decoded = percent_decode_str(path).decode_utf8().ok()?;
+    let mut parts = Vec::new();
+    for part in decoded.split('/') {
+        match part {
+            "" | "." => {}
+            ".." => drop(parts.pop()?),
+            _ => parts.push(part),
+        }
+    }
+
+    let is_folder =
+        !parts.is_empty() && ["/", "/.", "/.."].iter().any(|end| decoded.ends_with(end));
+    let path = format!("/{}{}", parts.join("/"), if is_folder { "/" } else { "" });
+    (path.len() <= NAME_BYTES_MAX && !path.contains(char::is_control)).then_some(path)
+}
+
+/// Like [`decode`], for a path that is decoded already.
+pub fn name(path: &str) -> Option<String> {
+    let parts = Vec::from_iter(path.split('/').filter(|part| !part.is_empty()));
+    let is_public = |part: &&str| !is_hidden(part) && !part.bytes().any(is_forbidden);
+    parts.iter().all(is_public).then(|| parts.join("/"))
+}
+
 /// Returns the URL of a folder on the same host. `name` comes from [`decode`] and is not empty.
 pub fn folder_url(name: &str, query: Option<&str>) -> String {
     let name = utf8_percent_encode(name, ENCODED);
