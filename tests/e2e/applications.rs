@@ -3,6 +3,7 @@ mod course;
 mod cryptography;
 mod deploy;
 mod django;
+mod dockerfiles;
 mod frameworks;
 mod full_disk;
 mod go;

@@ -2,6 +2,8 @@
 mod config;
 mod files;
 mod folders;
+mod keys;
+mod redis;
 mod verbs;
 mod waiting;
 

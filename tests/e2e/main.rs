@@ -49,6 +49,7 @@ mod monitoring;
 mod namespaces;
 #[path = "../nemesis/mod.rs"]
 mod nemesis;
+mod nginx;
 mod node_process;
 mod other_registries;
 mod overlapping_stacks;

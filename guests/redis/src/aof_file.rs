@@ -9,7 +9,7 @@ use wasip3::filesystem::types::{Descriptor, DescriptorFlags, ErrorCode, OpenFlag
 use wasip3::wit_bindgen::StreamResult;
 use wasip3::wit_stream;
 
-const VOLUME: &str = "/data";
+pub const VOLUME: &str = "/data";
 const NAME: &str = "appendonly.aof";
 const TEMPORARY_NAME: &str = "appendonly.aof.new";
 /// The number of bytes that one read asks for.

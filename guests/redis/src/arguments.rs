@@ -3,7 +3,7 @@
 //! Errors do not quote values, which could be passwords. The same applies to unknown names in the
 //! file.
 
-use crate::config::{Config, SettingError, is_ignored, is_known};
+use crate::config::{Config, KEYS, SettingError, is_known};
 use crate::request::split_words;
 
 /// The name of a setting, followed by its values.
@@ -12,8 +12,8 @@ type Setting = Vec<Vec<u8>>;
 #[derive(Debug, Default)]
 pub struct Arguments {
     pub config: Config,
-    /// The given settings that have no effect, as the log refers to them.
-    pub ignored: Vec<String>,
+    /// The names of the obstacles that the user has accepted.
+    skip: Vec<String>,
     /// The last `save` setting was empty.
     snapshots_disabled: bool,
 }
@@ -22,6 +22,7 @@ impl Arguments {
     /// Parses the arguments after the name of the component. `read` returns the content of a file.
     pub fn parse(
         mut words: &[String],
+        skip: &str,
         read: impl FnOnce(&str) -> std::io::Result<Vec<u8>>,
     ) -> Result<Self, String> {
         // In a compose file for containers, the command starts with the program.
@@ -33,7 +34,10 @@ impl Arguments {
             _ => {}
         }
 
-        let mut arguments = Self::default();
+        let mut arguments = Self {
+            skip: skip.split(',').map(str::to_owned).collect(),
+            ..Self::default()
+        };
         if let [path, rest @ ..] = words
             && !path.starts_with("--")
         {
@@ -46,6 +50,9 @@ impl Arguments {
             arguments.apply(&setting, None)?;
         }
 
+        if arguments.config.refuses_all() {
+            return Err("with 'protected-mode yes' and no password, Redis refuses every client: set requirepass, or 'protected-mode no'".to_owned());
+        }
         // Redis writes snapshots by default, so the user expects the data to survive a restart.
         arguments.config.append_only |= !arguments.snapshots_disabled;
         Ok(arguments)
@@ -81,17 +88,26 @@ impl Arguments {
             return Err(format!("several values for the setting {label}: use one"));
         }
 
-        let changed = self.config.set(&name, &values.join(&b' '));
-        changed.map_err(|error| match error {
-            SettingError::Unknown => format!("the setting {label} is not supported: remove it"),
-            SettingError::Invalid(reason) => format!("invalid setting {label}: {reason}"),
-        })?;
+        match self.config.set(&name, &values.join(&b' ')) {
+            Ok(()) => {}
+            Err(SettingError::Invalid(reason)) => {
+                return Err(format!("invalid setting {label}: {reason}"));
+            }
+            Err(SettingError::Unknown) => {
+                let refused = KEYS.check(&name).err();
+                let obstacle =
+                    refused.unwrap_or_else(|| KEYS.refuse(&name, &name, "keep its default value"));
+                return match place {
+                    _ if obstacle.is_skipped(&self.skip) => Ok(()),
+                    None => Err(obstacle.to_string()),
+                    Some(place) if is_known(&name) => Err(format!("{place}: {obstacle}")),
+                    Some(_) => Err(format!("the setting {label} is not supported: remove it")),
+                };
+            }
+        }
 
         if name == "save" {
             self.snapshots_disabled = self.config.save.is_empty();
-        }
-        if is_ignored(&name) {
-            self.ignored.push(label);
         }
         Ok(())
     }
@@ -133,7 +149,7 @@ mod tests {
     fn parse(line: &str) -> Result<Arguments, String> {
         let words = split(line.as_bytes())?.into_iter();
         let words: Vec<_> = words.map(|word| String::from_utf8(word).unwrap()).collect();
-        Arguments::parse(&words, |path| match path {
+        Arguments::parse(&words, "redis:include", |path| match path {
             "good.conf" => Ok(b"# It's a comment\n\nport 7000\r\nrequirepass \"a b\"\n".into()),
             "bad.conf" => Ok(b"hz 10\nuser default off\n".into()),
             _ => Err(std::io::ErrorKind::NotFound.into()),
@@ -164,12 +180,12 @@ mod tests {
             assert_eq!(found, [(name, value.to_owned())], "{line}");
         }
 
-        assert_eq!(parse("--hz 5 --port 1").unwrap().ignored, ["'hz'"]);
+        assert!(parse("--hz 5 --include other.conf --protected-mode yes --requirepass a").is_ok());
     }
 
     #[test]
     fn only_known_names_of_a_file_are_quoted() {
-        let parse = |text: &str| Arguments::parse(&["f".to_owned()], |_| Ok(text.into()));
+        let parse = |text: &str| Arguments::parse(&["f".to_owned()], "", |_| Ok(text.into()));
 
         for text in ["hunter2", "hunter2 x", "activehunter2", "hunter2'"] {
             let error = parse(text).unwrap_err();
@@ -178,7 +194,6 @@ mod tests {
                 "{error}"
             );
         }
-        assert_eq!(parse("activehunter2 x").unwrap().ignored, ["at f:1"]);
         assert!(parse("port x").unwrap_err().contains("'port' at f:1"));
     }
 
@@ -195,10 +210,11 @@ mod tests {
             ("--port x", "port number"),
             ("--save 60", "save parameters"),
             ("--bind 127.0.0.1", "0.0.0.0"),
-            ("--replicaof a 1", "'replicaof' is not supported"),
+            ("--replicaof a 1", "add 'redis:replicaof' to 'skip'"),
+            ("--protected-mode yes", "refuses every client"),
             ("sh -c redis-server", "no shell"),
             ("other.conf", "cannot read"),
-            ("bad.conf", "the setting at bad.conf:2 is not supported"),
+            ("bad.conf", "bad.conf:2: 'user' of redis is not supported"),
         ] {
             let error = parse(line).unwrap_err();
             assert!(error.contains(expected), "{line}: {error}");

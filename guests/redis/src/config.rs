@@ -3,16 +3,9 @@
 use crate::eviction::Policy;
 use crate::glob;
 use crate::limits::{BULK_BYTES_MAX, CLIENTS_MAX, DATABASES, PASSWORD_BYTES_MAX, PUSHED_BYTES_MAX};
+use minicloud_keys::{Table, Verdict};
 
-/// Patterns for the settings of Redis that are accepted but have no effect. Settings that restrict
-/// access, such as `user` and `rename-command`, must not be added.
-const IGNORED: &str = "*-max-*-entries *-max-*-size *-max-*-value acllog-max-len active* \
-    always-show-logo aof-* appenddirname appendfilename auto-aof-* client-*-limit daemonize \
-    databases dbfilename disable-thp dynamic-hz hll-* hz ignore-warnings io-threads* jemalloc-* \
-    latency-* lazyfree-* lfu-* list-compress-depth locale-collate logfile loglevel lua-time-limit \
-    masterauth maxclients maxmemory-samples no-appendfsync-on-rewrite oom-score-* pidfile \
-    proc-title-template protected-mode rdb* repl-* replica-* set-proc-title slave-* slowlog-* \
-    stop-writes-on-bgsave-error stream-node-* supervised syslog-* tcp-* timeout";
+pub const KEYS: Table = Table::new("redis", include_str!("redis.keys"));
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SettingError {
@@ -60,6 +53,8 @@ pub struct Config {
     pub port: u16,
     /// `requirepass`. It is empty if clients need no password.
     pub password: Vec<u8>,
+    /// `protected-mode`. Without a password, Redis then refuses every client of another task.
+    pub is_protected: bool,
     /// `maxmemory`. With 0, only the memory limit of the task applies.
     pub memory_bytes_max: u64,
     pub eviction: Policy,
@@ -74,6 +69,7 @@ impl Default for Config {
             append_only: true,
             port: 6379,
             password: Vec::new(),
+            is_protected: false,
             memory_bytes_max: 0,
             eviction: Policy::NO_EVICTION,
             save: String::new(),
@@ -91,7 +87,14 @@ impl Config {
         if needs_file || fixed != (self.append_only, self.port) {
             return Err(SettingError::Invalid("can't set immutable config"));
         }
+        if self.refuses_all() {
+            return Err(SettingError::Invalid("protected mode needs a password"));
+        }
         Ok(())
+    }
+
+    pub fn refuses_all(&self) -> bool {
+        self.is_protected && self.password.is_empty()
     }
 
     /// Changes a setting before the server starts. `name` is in lowercase.
@@ -126,13 +129,15 @@ impl Config {
                     .parse()
                     .map_err(|_| Invalid("argument must be a port number"))?
             }
+            ("protected-mode", "yes" | "no") => self.is_protected = text == "yes",
+            ("protected-mode", _) => return Err(Invalid("argument must be 'yes' or 'no'")),
             ("requirepass", _) if value.len() > PASSWORD_BYTES_MAX => {
                 return Err(Invalid("argument must have at most 2048 bytes"));
             }
             ("requirepass", _) => self.password = value.to_vec(),
             ("save", text) if are_save_points(text) => text.clone_into(&mut self.save),
             ("save", _) => return Err(Invalid("Invalid save parameters")),
-            _ if is_ignored(name) => {}
+            _ if matches!(KEYS.verdict(name), Verdict::Harmless(_)) => {}
             _ => return Err(SettingError::Unknown),
         }
         Ok(())
@@ -187,18 +192,9 @@ impl Config {
     }
 }
 
-/// Returns whether a setting is accepted but has no effect.
-pub fn is_ignored(name: &str) -> bool {
-    IGNORED
-        .split(' ')
-        .any(|pattern| glob::matches(pattern.as_bytes(), name.as_bytes()))
-}
-
 /// Returns whether `name` is certainly the name of a setting. Matching a pattern is not enough.
 pub fn is_known(name: &str) -> bool {
-    let settings = Config::default().matching(&[b"*".to_vec()]);
-    let names = settings.iter().map(|(name, _)| *name);
-    names.chain(IGNORED.split(' ')).any(|known| known == name)
+    KEYS.entries().any(|(known, _)| known == name)
 }
 
 /// Parses a size such as `100mb`.

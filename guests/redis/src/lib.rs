@@ -13,6 +13,7 @@ pub mod dump;
 pub mod engine;
 pub mod error;
 pub mod eviction;
+pub mod foreign_data;
 pub mod glob;
 pub mod interval;
 pub mod journal;

@@ -1,12 +1,13 @@
 //! The `wasi:cli/run` export. It reads the arguments, loads the append-only file and accepts
 //! connections.
 
-use crate::aof_file::AofFile;
+use crate::aof_file::{AofFile, VOLUME};
 use crate::arguments::Arguments;
 use crate::engine::Engine;
 use crate::server::Server;
-use crate::{aof_task, client};
+use crate::{aof_task, client, foreign_data};
 use guest_common::{clock, log};
+use minicloud_keys::SKIP_VARIABLE;
 use std::rc::Rc;
 use wasip3::cli::environment::get_arguments;
 use wasip3::sockets::types::{IpAddressFamily, IpSocketAddress, Ipv4SocketAddress, TcpSocket};
@@ -27,12 +28,9 @@ impl wasip3::exports::cli::run::Guest for Command {
 async fn serve() -> Result<(), String> {
     let arguments = get_arguments();
     let words = arguments.get(1..).unwrap_or_default();
-    let Arguments {
-        config, ignored, ..
-    } = Arguments::parse(words, |path| std::fs::read(path))?;
-    for setting in ignored {
-        log::line(format_args!("The setting {setting} has no effect"));
-    }
+    let skip = std::env::var(SKIP_VARIABLE).unwrap_or_default();
+    let config = Arguments::parse(words, &skip, |path| std::fs::read(path))?.config;
+    foreign_data::check(VOLUME.as_ref(), &skip)?;
     let port = config.port;
 
     let mut engine = Engine::new(config, now_ms());

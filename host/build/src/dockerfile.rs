@@ -12,19 +12,26 @@ pub mod ruby;
 mod run;
 mod stage;
 #[cfg(test)]
+mod tasks_tests;
+#[cfg(test)]
 mod tests;
 pub mod tools;
+mod users;
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use parse_dockerfile::Dockerfile;
+use minicloud_keys::{Obstacle, Table};
+use parse_dockerfile::{Dockerfile, Flag};
 
 use crate::findings::Findings;
 use crate::options::Options;
 pub use context::Context;
+pub use copy::matches;
 pub use stage::{Base, Health, PYTHON_VERSION, Stage};
 use tools::{Install, Runner};
+
+pub const KEYS: Table = Table::new("dockerfile", include_str!("dockerfile/dockerfile.keys"));
 
 /// The maximum number of stages that depend on each other.
 const STAGE_DEPTH_MAX: usize = 32;
@@ -92,6 +99,7 @@ impl Source {
             line: 1,
             recipe: Recipe::default(),
         };
+        evaluator.check_syntax();
         evaluator.read_globals();
         evaluator.target();
         evaluator.recipe
@@ -99,6 +107,18 @@ impl Source {
 }
 
 impl Evaluator<'_, '_> {
+    /// Another frontend can give each instruction another meaning.
+    fn check_syntax(&mut self) {
+        let Some(syntax) = &self.file.parser_directives.syntax else {
+            return;
+        };
+        let frontend = syntax.value.value;
+        if !frontend.contains("docker/dockerfile") {
+            let written = format!("syntax={frontend}");
+            self.refuse(&KEYS.refuse("syntax", &written, "use docker/dockerfile"));
+        }
+    }
+
     fn target(&mut self) {
         let count = self.file.stages().len();
         let index = match &self.options.target {
@@ -116,6 +136,13 @@ impl Evaluator<'_, '_> {
         };
 
         let mut stage = Stage::clone(&self.stage(index));
+        stage.has_own_home = stage.process.env.contains_key("HOME");
+        if let Some(home) = stage
+            .home_of(&stage.user)
+            .filter(|it| it != users::ROOT_HOME)
+        {
+            stage.process.env.entry("HOME".to_owned()).or_insert(home);
+        }
         self.finish_go(&mut stage);
         self.recipe.stage = stage;
     }
@@ -150,6 +177,7 @@ impl Evaluator<'_, '_> {
         let outer = (self.line, self.depth);
         self.depth += 1;
         self.line = self.line_of(parsed.from.from.span.start);
+        self.check_flags("FROM", &parsed.from.options);
         let image = self.expand(&parsed.from.image.value, &self.globals.clone());
         let mut stage = match self
             .index_of(&image, index)
@@ -178,6 +206,19 @@ impl Evaluator<'_, '_> {
         self.recipe
             .findings
             .obstacle(format!("{name}:{line}: {text}"));
+    }
+
+    fn check_flags(&mut self, instruction: &str, flags: &[Flag<'_>]) {
+        for flag in flags {
+            if let Err(obstacle) = KEYS.check(&format!("{instruction}.{}", flag.name.value)) {
+                self.refuse(&obstacle);
+            }
+        }
+    }
+
+    fn refuse(&mut self, obstacle: &Obstacle) {
+        let at = format!("{}:{}", self.source.name, self.line);
+        (self.recipe.findings).refuse(&at, obstacle, &self.options.skip);
     }
 
     /// An obstacle that ends when the user skips its line.

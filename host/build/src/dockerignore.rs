@@ -2,6 +2,7 @@
 //!
 //! A pattern is relative to the folder of the file, and matches a path or one of its parents. The last line that
 //! matches decides, so an exception can bring back a file of an ignored folder. Both differ from `.gitignore`.
+use std::io::ErrorKind;
 use std::path::Path;
 
 use anyhow::{Context, anyhow, bail};
@@ -28,21 +29,27 @@ pub struct Rule {
 
 impl Dockerignore {
     pub fn read(folder: &Path) -> anyhow::Result<Dockerignore> {
-        let mut lists = Vec::new();
-        for path in [FILE, FILE_OF_DOCKERFILE].map(|name| folder.join(name)) {
-            if !path.exists() {
-                continue;
-            }
-
-            let text = text_file::read(&path).with_context(|| path.display().to_string())?;
-            let mut rules = Vec::new();
-            for (line, number) in text.lines().zip(1..) {
-                let rule = Rule::parse(line);
-                rules.extend(rule.with_context(|| format!("{}:{number}", path.display()))?);
-            }
-            lists.push(rules);
+        let mut all = Dockerignore::default();
+        for name in [FILE, FILE_OF_DOCKERFILE] {
+            all.add(&folder.join(name))?;
         }
-        Ok(Dockerignore { lists })
+        Ok(all)
+    }
+
+    /// Adds the list in a file, if that exists.
+    pub fn add(&mut self, path: &Path) -> anyhow::Result<()> {
+        let text = match text_file::read(path) {
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
+            other => other.with_context(|| path.display().to_string())?,
+        };
+
+        let mut rules = Vec::new();
+        for (line, number) in text.lines().zip(1..) {
+            let rule = Rule::parse(line);
+            rules.extend(rule.with_context(|| format!("{}:{number}", path.display()))?);
+        }
+        self.lists.push(rules);
+        Ok(())
     }
 
     pub fn ignores(&self, path: &Path) -> bool {

@@ -14,8 +14,8 @@ const NAMES_MAX: usize = 8;
 pub struct Findings {
     /// Each is one line with its remedy.
     pub obstacles: Vec<String>,
-    /// The project runs, but not as in Docker.
-    pub warnings: Vec<String>,
+    /// What nothing has looked at, and why.
+    pub unchecked: Vec<String>,
     notes: Vec<String>,
     /// Notes that end with a list of names.
     lists: BTreeMap<&'static str, BTreeSet<String>>,
@@ -40,9 +40,9 @@ impl Findings {
     pub fn extend(&mut self, other: &Findings) {
         other.obstacles.iter().for_each(|it| self.obstacle(it));
         other
-            .warnings
+            .unchecked
             .iter()
-            .for_each(|it| add(&mut self.warnings, it.clone()));
+            .for_each(|it| add(&mut self.unchecked, it.clone()));
         other.notes().into_iter().for_each(|it| self.note(it));
     }
 

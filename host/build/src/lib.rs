@@ -10,6 +10,7 @@ mod dockerignore;
 pub mod embedded;
 mod findings;
 mod folder;
+mod git;
 mod job;
 mod nginx;
 mod options;
@@ -47,6 +48,8 @@ pub struct Built {
     world: Option<World>,
     /// Default settings for the services that use this image.
     pub defaults: ImageDefaults,
+    /// Whether it fits only services with the [`Start`] that it was built for.
+    pub depends_on_start: bool,
 }
 
 /// What a provider has made.
@@ -60,7 +63,7 @@ enum Output {
 pub async fn build(plan: Plan, job: Job) -> anyhow::Result<Built> {
     minicloud_bundled::require_build_tools()?;
 
-    let data_dir = job.data_dir.clone();
+    let (data_dir, depends_on_start) = (job.data_dir.clone(), plan.depends_on_start());
     let compiling = tokio::task::spawn_blocking(move || compile(plan, &job));
     let (output, defaults) = compiling.await.context("the build panicked")??;
 
@@ -77,6 +80,7 @@ pub async fn build(plan: Plan, job: Job) -> anyhow::Result<Built> {
         component: component.into(),
         world,
         defaults,
+        depends_on_start,
     })
 }
 
@@ -85,7 +89,6 @@ fn compile(plan: Plan, job: &Job) -> anyhow::Result<(Output, ImageDefaults)> {
     // The caller has shown the notes about a service.
     if plan.options.start.is_none() {
         plan.findings.notes().iter().for_each(|note| job.note(note));
-        plan.findings.warnings.iter().for_each(|it| job.warn(it));
     }
     plan.findings.check()?;
 

@@ -10,8 +10,6 @@ pub struct Options {
     /// The values of `ARG`. Build tools get them as environment variables.
     pub args: BTreeMap<String, String>,
     pub dockerfile: Dockerfile,
-    /// Whether obstacles in the Dockerfile are errors even if the project can be built without it.
-    pub requires_dockerfile: bool,
     /// The stage that becomes the image.
     pub target: Option<String>,
     /// The programs, packages and line numbers that the build leaves out, and the keys of other tools, as `TOOL:KEY`.

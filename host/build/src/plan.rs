@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use minicloud_client::image::ImageDefaults;
 
-use crate::dockerfile::{Recipe, Source};
+use crate::dockerfile::{Base, Recipe, Source};
 use crate::providers::{Project, Provider, generated};
 use crate::settings::BuildCommand;
 use crate::{Findings, Options};
@@ -24,8 +24,6 @@ pub struct Plan {
     pub(crate) findings: Findings,
     /// Set if the survey has found that a JavaScript project becomes a site.
     pub(crate) is_site: bool,
-    /// Set if the survey has found that the service must run without its command.
-    pub(crate) ignores_command: bool,
     /// Set if the build follows a Dockerfile.
     pub(crate) dockerfile: Option<Box<(Source, Recipe)>>,
 }
@@ -39,6 +37,10 @@ pub struct Following<'a> {
     pub command: Vec<String>,
     pub env: &'a BTreeMap<String, String>,
     pub ports: &'a [u16],
+    /// The home folder of the user that the service names, unless a variable sets it.
+    pub home: Option<String>,
+    /// The env files that `COPY` leaves out: each path in the task, with the file of this machine.
+    pub env_files: BTreeMap<String, PathBuf>,
     /// The test of `HEALTHCHECK` as a compose file has it, its options, and its line.
     pub health: Option<(&'a [String], &'a BTreeMap<String, String>, usize)>,
 }
@@ -61,7 +63,6 @@ impl Plan {
             options: project.options.clone(),
             findings: Findings::default(),
             is_site: false,
-            ignores_command: false,
             dockerfile: None,
         }
     }
@@ -75,9 +76,10 @@ impl Plan {
         self.provider.has_programs(self)
     }
 
-    /// Whether the service must run without its command and entrypoint. A warning says why.
-    pub fn ignores_command(&self) -> bool {
-        self.ignores_command
+    /// Whether services with other commands or variables need another image.
+    pub(crate) fn depends_on_start(&self) -> bool {
+        let base = self.dockerfile.as_deref().map(|(_, it)| it.stage.base);
+        matches!(base, Some(Base::Go | Base::Nginx))
     }
 
     pub fn following(&self) -> Option<Following<'_>> {
@@ -90,6 +92,13 @@ impl Plan {
             command: stage.process.args(start.entrypoint.as_deref(), &start.args),
             env: &stage.process.env,
             ports: &self.defaults.ports,
+            home: (start.user.as_ref())
+                .filter(|_| !stage.has_own_home)
+                .and_then(|user| stage.home_of(user)),
+            env_files: match self.has_programs() {
+                true => stage.env_files(&start),
+                false => BTreeMap::new(),
+            },
             health: health.map(|health| (&health.test[..], &health.options, health.line)),
         })
     }
@@ -130,9 +139,6 @@ impl fmt::Display for Plan {
         }
         for note in self.findings.notes() {
             writeln!(f, "note:      {note}")?;
-        }
-        for warning in &self.findings.warnings {
-            writeln!(f, "warning:   {warning}")?;
         }
         for obstacle in &self.findings.obstacles {
             writeln!(f, "obstacle:  {obstacle}")?;

@@ -18,6 +18,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail};
 
+use crate::dockerfile::Base;
 use crate::settings::{SETTINGS_FILE, Settings};
 use crate::{Dockerfile, Job, Options, Output, Plan};
 
@@ -50,11 +51,6 @@ pub(crate) trait Provider: Sync {
     /// Adds the findings that need tools, such as packages that cannot run.
     fn survey(&self, _: &mut Plan, _: &Job) -> anyhow::Result<()> {
         Ok(())
-    }
-
-    /// Whether version 0.4 could build this project.
-    fn is_buildable(&self, _: &Plan, _: &Job) -> bool {
-        true
     }
 
     fn has_programs(&self, _: &Plan) -> bool {
@@ -117,51 +113,43 @@ pub fn plan(path: &Path, options: &Options) -> anyhow::Result<Plan> {
 }
 
 /// Completes the findings of a plan, which can download tools and packages. Blocks.
-///
-/// If a Dockerfile has obstacles, a project that can be built without it gets that plan, with a note.
 pub fn survey(mut plan: Plan, job: &Job) -> anyhow::Result<Plan> {
     plan.provider.survey(&mut plan, job)?;
-    let may_switch = !plan.findings.obstacles.is_empty() && !plan.options.requires_dockerfile;
-    let Some(file) = plan.following().filter(|_| may_switch) else {
-        return Ok(plan);
-    };
+    let runs_program = |step: &String| step.starts_with("run ") || step.starts_with("compile ");
+    if plan.steps.iter().any(runs_program) || plan.needs == Some(javascript::ADAPTER.requirement) {
+        let text = "what only its build shows, such as errors of a compiler and native code in its dependencies: run 'compose build'";
+        plan.findings.unchecked.push(text.to_owned());
+    }
+
+    if let Some(advice) = other_build(&plan)
+        && let Some(last) = plan.findings.obstacles.last_mut()
+    {
+        last.push_str(&advice);
+    }
+    Ok(plan)
+}
+
+/// Offers the build without the Dockerfile, if only lines of that file stand in the way.
+fn other_build(plan: &Plan) -> Option<String> {
+    let (source, recipe) = plan.dockerfile.as_deref()?;
+    let is_of_line = |obstacle: &String| obstacle.starts_with(&format!("{}:", source.name));
+    // The other files of the folder have nothing to do with an image of a server.
+    let is_application = !matches!(recipe.stage.base, Base::Nginx | Base::Other);
+    if !is_application || !plan.findings.obstacles.iter().all(is_of_line) {
+        return None;
+    }
 
     let options = Options {
         dockerfile: Dockerfile::Ignored,
         ..plan.options.clone()
     };
-    let other = of_folder(&plan.folder, &options).ok();
-    let Some(mut other) = other else {
-        return Ok(plan);
-    };
-    if !other.provider.is_buildable(&other, job) {
-        // For Go and Ruby, the provider writes a Dockerfile.
-        if other.dockerfile.is_some() && other.provider.name() != plan.provider.name() {
-            let (name, kind) = (file.file.to_owned(), other.provider.name());
-            plan.findings.note(format!(
-                "without {name}, this is a {kind} project: try 'dockerfile: false' in x-minicloud, or --no-dockerfile"
-            ));
-        }
-        return Ok(plan);
-    }
-    other.provider.survey(&mut other, job)?;
-    let (name, kind) = (file.file.to_owned(), other.provider.name());
-    if !other.findings.obstacles.is_empty() {
-        // A Dockerfile for Python has reported the same packages.
-        if !plan.has_programs() {
-            for obstacle in other.findings.obstacles {
-                (plan.findings).obstacle(format!("as a {kind} project without {name}: {obstacle}"));
-            }
-        }
-        return Ok(plan);
-    }
-
-    other.findings.warnings.push(format!(
-        "{name} is NOT followed, so its folder, variables, command and port have no effect; this is built as a {kind} project instead. \
-         'dockerfile: false' in x-minicloud, or --no-dockerfile, chooses that without this warning. In the way:\n  {}",
-        plan.findings.obstacles.join("\n  ")
-    ));
-    Ok(other)
+    let kind = of_folder(&plan.folder, &options).ok()?.provider.name();
+    (kind != plan.provider.name()).then(|| {
+        format!(
+            "; to ignore all of {}, and build a {kind} project, set 'dockerfile: false' in x-minicloud, or --no-dockerfile",
+            source.name
+        )
+    })
 }
 
 /// Without a Dockerfile, the build finds the obstacles itself.

@@ -3,8 +3,6 @@ mod caddy;
 
 use std::collections::BTreeSet;
 
-use crate::nginx::Nginx;
-
 #[derive(Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Proxy {
@@ -26,10 +24,6 @@ pub(crate) struct Upstream<'a> {
 }
 
 impl Proxy {
-    pub fn of_nginx(configuration: &str) -> Proxy {
-        Nginx::read(configuration).proxy
-    }
-
     pub(crate) fn add_route(&mut self, upstream: &Upstream<'_>) {
         let Upstream {
             host,
@@ -54,7 +48,7 @@ impl Proxy {
         !self.routes.is_empty()
     }
 
-    pub(crate) fn essential(&self) -> Vec<&str> {
+    fn essential(&self) -> Vec<&str> {
         self.essential.iter().map(String::as_str).collect()
     }
 

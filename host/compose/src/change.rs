@@ -36,6 +36,12 @@ impl Service {
         let keys = loaded.program_keys(&self.key).unwrap_or_default();
         if keys.external.is_none() {
             let follows = self.labels.contains_key(DOCKERFILE_LABEL) && !self.mounts.is_empty();
+            let subpaths = self
+                .mounts
+                .iter()
+                .filter_map(|it| Some((it.target.clone(), it.subpath.clone()?)));
+            change.settings.subpaths_add = subpaths.collect();
+            change.settings.keeps_files = self.keeps_files.then_some(true);
             change.settings.entrypoint = keys.entrypoint.map(|words| words.value);
             change.settings.workdir = keys.working_dir.map(|folder| folder.value);
             change.settings.share_volumes = keys.share_volumes.unwrap_or(follows).then_some(true);
@@ -59,7 +65,7 @@ impl Service {
         // The image can have a check, which `disable` turns off.
         let model = loaded.compose.services.get(&self.key);
         change.health.off =
-            self.health.is_none() && model.is_some_and(|it| it.value.healthcheck.is_some());
+            self.health.is_none() && model.is_some_and(|it| it.value.has_own_health());
         change.egress = self.egress.clone();
         change.restart = RestartChange {
             condition: Some(self.restart.condition),
@@ -83,7 +89,12 @@ impl Health {
 fn health(health: &Health) -> HealthChange {
     HealthChange {
         probe: Some(match &health.probe {
-            Probe::Http { port, path } => HealthProbe::Http {
+            Probe::Http {
+                port,
+                path,
+                headers,
+            } => HealthProbe::Http {
+                headers: headers.clone(),
                 path: path.clone(),
                 port: *port,
             },

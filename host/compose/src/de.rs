@@ -4,7 +4,7 @@
 //! Except for null, the type of a scalar does not depend on its quotes: a number may have quotes,
 //! and a string may look like a number, as in the schema of the specification.
 mod at;
-mod ignored;
+mod refused;
 mod word;
 
 use std::fmt;
@@ -18,15 +18,15 @@ use serde::de::{
 use crate::place::{Error, Result};
 use crate::suggest::{hint, hint_or_list};
 use crate::tree::{Entry, Kind, Node, Scalar, quoted};
-use crate::{programs, unsupported};
+use crate::{keys, programs};
 pub use at::At;
 use at::{AT, AtAccess};
-pub use ignored::Ignored;
+pub use refused::{Refused, RefusedKey};
 use word::Word;
 
-/// Reads a value of type `T`. Keys that have no effect are added to `ignored`.
-pub fn read<T: DeserializeOwned>(node: &Node, ignored: &Ignored) -> Result<T> {
-    T::deserialize(Reader { node, ignored })
+/// Reads a value of type `T`. Keys that are obstacles are added to `refused`.
+pub fn read<T: DeserializeOwned>(node: &Node, refused: &Refused) -> Result<T> {
+    T::deserialize(Reader { node, refused })
 }
 
 pub fn boolean(text: &str) -> Option<bool> {
@@ -66,7 +66,7 @@ impl de::Error for Error {
 #[derive(Clone, Copy)]
 struct Reader<'a> {
     node: &'a Node,
-    ignored: &'a Ignored,
+    refused: &'a Refused,
 }
 
 impl<'a> Reader<'a> {
@@ -189,7 +189,7 @@ impl<'de> Deserializer<'de> for Reader<'_> {
 
         self.located(visitor.visit_seq(Items {
             items: items.iter(),
-            ignored: self.ignored,
+            refused: self.refused,
         }))
     }
 
@@ -197,7 +197,7 @@ impl<'de> Deserializer<'de> for Reader<'_> {
         let access = Entries {
             entries: self.entries()?.iter(),
             value: None,
-            ignored: self.ignored,
+            refused: self.refused,
             known: None,
         };
         self.located(visitor.visit_map(access))
@@ -212,7 +212,7 @@ impl<'de> Deserializer<'de> for Reader<'_> {
         let access = Entries {
             entries: self.entries()?.iter(),
             value: None,
-            ignored: self.ignored,
+            refused: self.refused,
             known: Some((name, fields)),
         };
         self.located(visitor.visit_map(access))
@@ -237,7 +237,7 @@ impl<'de> Deserializer<'de> for Reader<'_> {
 
 struct Items<'a> {
     items: std::slice::Iter<'a, Node>,
-    ignored: &'a Ignored,
+    refused: &'a Refused,
 }
 
 impl<'de> SeqAccess<'de> for Items<'_> {
@@ -250,7 +250,7 @@ impl<'de> SeqAccess<'de> for Items<'_> {
 
         let reader = Reader {
             node,
-            ignored: self.ignored,
+            refused: self.refused,
         };
         reader.located(seed.deserialize(reader)).map(Some)
     }
@@ -258,16 +258,16 @@ impl<'de> SeqAccess<'de> for Items<'_> {
 
 struct Entries<'a> {
     entries: std::slice::Iter<'a, Entry>,
-    /// The value of the key that was read last.
-    value: Option<&'a Node>,
-    ignored: &'a Ignored,
+    /// The entry whose key was read last.
+    value: Option<&'a Entry>,
+    refused: &'a Refused,
     /// Name and keys of the struct that is read. `None`: every key is allowed.
     known: Option<(&'static str, &'static [&'static str])>,
 }
 
 impl<'a> Entries<'a> {
-    /// Returns the next entry that the struct has a field for. Extensions (`x-…`) and keys without
-    /// effect are skipped.
+    /// Returns the next entry that the struct has a field for. Extensions (`x-…`) and the keys
+    /// of `compose.keys` are skipped.
     fn next_known(&mut self) -> Result<Option<&'a Entry>> {
         for entry in self.entries.by_ref() {
             let Some((name, fields)) = self.known else {
@@ -278,29 +278,37 @@ impl<'a> Entries<'a> {
                 return Ok(Some(entry));
             }
 
-            match unsupported::reason(name, key) {
-                Some("") => {}
-                Some(why) => self.ignored.note(name, key, &entry.key_at, why),
-                None if key.starts_with("x-") || programs::KEYS.contains(&(name, key)) => {}
-                None => {
-                    let later = programs::KEYS
-                        .iter()
-                        .filter(|it| it.0 == name)
-                        .map(|it| it.1);
-                    let known = fields
-                        .iter()
-                        .copied()
-                        .chain(later)
-                        .chain(unsupported::keys(name));
-                    let hint = hint(key, known);
-                    return Err(Error::at(
-                        &entry.key_at,
-                        format!("unknown key '{key}' in {}{hint}", described(name)),
-                    ));
-                }
+            if key.starts_with("x-") || programs::KEYS.contains(&(name, key)) {
+                continue;
+            }
+            let Some(listed) = keys::of(name).find(|it| it.written == key) else {
+                let later = programs::KEYS.iter().filter(|it| it.0 == name);
+                let known = (fields.iter().copied())
+                    .chain(later.map(|it| it.1))
+                    .chain(keys::of(name).map(|it| it.written));
+                let hint = hint(key, known);
+                return Err(Error::at(
+                    &entry.key_at,
+                    format!("unknown key '{key}' in {}{hint}", described(name)),
+                ));
+            };
+            if let Err(obstacle) = keys::KEYS.check(listed.name)
+                && asks_for_something(&entry.value)
+            {
+                self.refused.add(&entry.key_at, obstacle);
             }
         }
         Ok(None)
+    }
+}
+
+fn asks_for_something(value: &Node) -> bool {
+    match &value.kind {
+        Kind::Scalar(scalar) => {
+            !scalar.is_null() && !["", "false", "private"].contains(&&*scalar.text)
+        }
+        Kind::List(items) => !items.is_empty(),
+        Kind::Map(map) => !map.entries.is_empty(),
     }
 }
 
@@ -335,7 +343,7 @@ impl<'de> MapAccess<'de> for Entries<'_> {
             return Ok(None);
         };
 
-        self.value = Some(&entry.value);
+        self.value = Some(entry);
         let key: StrDeserializer<'_, Error> = entry.key.as_str().into_deserializer();
         seed.deserialize(key)
             .map(Some)
@@ -343,16 +351,19 @@ impl<'de> MapAccess<'de> for Entries<'_> {
     }
 
     fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value> {
-        let node = self
+        let entry = self
             .value
             .take()
             .ok_or_else(|| Error::new("a value was read before its key"))?;
 
         let reader = Reader {
-            node,
-            ignored: self.ignored,
+            node: &entry.value,
+            refused: self.refused,
         };
-        reader.located(seed.deserialize(reader))
+        self.refused.path.borrow_mut().push(entry.key.clone());
+        let value = reader.located(seed.deserialize(reader));
+        self.refused.path.borrow_mut().pop();
+        value
     }
 }
 
@@ -362,7 +373,6 @@ mod tests {
 
     use super::*;
     use crate::parse::parse;
-    use crate::place::Warning;
 
     #[derive(Debug, Deserialize, PartialEq)]
     struct ServiceModel {
@@ -371,10 +381,10 @@ mod tests {
         scale: Option<u32>,
     }
 
-    fn service(text: &str) -> (Result<ServiceModel>, Vec<Warning>) {
-        let ignored = Ignored::default();
-        let service = read(&parse("f.yml", text).unwrap(), &ignored);
-        (service, ignored.warnings())
+    fn service(text: &str) -> (Result<ServiceModel>, Vec<RefusedKey>) {
+        let refused = Refused::default();
+        let service = read(&parse("f.yml", text).unwrap(), &refused);
+        (service, refused.into_keys())
     }
 
     #[test]
@@ -409,16 +419,11 @@ mod tests {
     }
 
     #[test]
-    fn unsupported_keys_cause_a_warning() {
-        let (read, warnings) = service("image: x\nprivileged: true\nread_only: true\n");
+    fn a_refused_key_is_an_obstacle_unless_it_is_empty() {
+        let (read, refused) = service("image: x\npid: host\nread_only: true\ndevices: []\n");
         assert!(read.is_ok());
 
-        let warnings: Vec<String> = warnings.iter().map(Warning::to_string).collect();
-        assert_eq!(warnings.len(), 1);
-        assert!(
-            warnings[0]
-                .starts_with("f.yml:2: 'privileged' is ignored: a component has no privileges"),
-            "{warnings:?}"
-        );
+        let names = Vec::from_iter(refused.iter().map(|it| (it.at.line, it.obstacle.name())));
+        assert_eq!(names, [(2, "compose:pid")]);
     }
 }

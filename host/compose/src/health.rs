@@ -5,6 +5,8 @@ mod shell;
 
 use std::collections::BTreeMap;
 
+use minicloud_keys::Obstacle;
+
 use crate::interpolate::{Unset, Variables};
 use crate::limits::Budget;
 use crate::model::{At, HealthModel, Test};
@@ -29,28 +31,27 @@ pub struct Health {
 pub enum Probe {
     /// An HTTP request that must succeed. `port` is `None` for the port that the HTTP component is
     /// served at.
-    Http { port: Option<u16>, path: String },
+    Http {
+        port: Option<u16>,
+        path: String,
+        headers: BTreeMap<String, String>,
+    },
     /// A connection that the task must accept.
     Tcp { port: u16 },
 }
 
-/// Translates a health check. Returns `None` if the file disables it.
+/// Translates a health check. Returns `None` if the file disables it, or has no test.
 ///
 /// `env` has the variables of the task, which a test for a shell can use.
 pub fn health(
     model: &At<HealthModel>,
     env: &BTreeMap<String, String>,
+    skip: &[String],
     budget: &Budget,
 ) -> Result<Option<Health>> {
-    let At { value: model, at } = model;
-    if model.disable {
+    let model = &model.value;
+    let Some(test) = model.test.as_ref().filter(|_| !model.disable) else {
         return Ok(None);
-    }
-    let Some(test) = &model.test else {
-        return Err(Error::at(
-            at,
-            "the health check has no test: add one, for example 'test: curl -f http://localhost/'",
-        ));
     };
 
     let unsupported = || {
@@ -105,9 +106,18 @@ pub fn health(
         return Ok(None);
     }
 
+    let mut refused = Vec::new();
+    let probe = probe(&words, &mut refused).ok_or_else(unsupported)?;
+    if let Some(obstacle) = refused.iter().find(|it| !it.is_skipped(skip)) {
+        return Err(Error::at(
+            &test.at,
+            format!("in the health check, {obstacle}"),
+        ));
+    }
+
     // As in Docker, 0 stands for the default.
     Ok(Some(Health {
-        probe: probe(&words).ok_or_else(unsupported)?,
+        probe,
         interval_ms: model
             .interval
             .map(|interval| interval.0)
@@ -140,16 +150,16 @@ fn file_name(program: &str) -> &str {
     program.rsplit('/').next().unwrap_or(program)
 }
 
-/// Translates a command to the request that it makes.
-fn probe(mut words: &[&str]) -> Option<Probe> {
+/// Translates a command to the request that it makes. Adds the options that this request lacks to `refused`.
+fn probe(mut words: &[&str], refused: &mut Vec<Obstacle>) -> Option<Probe> {
     while let ["timeout", _, rest @ ..] | ["exec" | "busybox" | "/bin/busybox", rest @ ..] = words {
         words = rest;
     }
 
     let (program, rest) = words.split_first()?;
     match file_name(program) {
-        "curl" => http::CURL.probe(rest),
-        "wget" => http::WGET.probe(rest),
+        "curl" => http::CURL.probe(rest, refused),
+        "wget" => http::WGET.probe(rest, refused),
         "nc" | "ncat" | "netcat" => tcp(rest),
         "redis-cli" | "valkey-cli" => redis(rest),
         name if name.starts_with("python") => python(rest),
@@ -198,8 +208,11 @@ fn is_localhost(host: &str) -> bool {
 }
 
 fn tcp(words: &[&str]) -> Option<Probe> {
+    let is_udp = words
+        .iter()
+        .any(|word| word.starts_with('-') && word.contains('u'));
     match arguments(words, &["-w", "-i"]).as_slice() {
-        [host, port] if is_localhost(host) => Some(Probe::Tcp {
+        [host, port] if is_localhost(host) && !is_udp => Some(Probe::Tcp {
             port: valid_port(port)?,
         }),
         _ => None,
@@ -229,7 +242,12 @@ fn python(words: &[&str]) -> Option<Probe> {
         .filter(|text| text.starts_with("http://"));
     let url = urls.next().filter(|_| urls.next().is_none())?;
     let checks_status = code.contains("urlopen(") || code.contains(".raise_for_status()");
-    http::CURL.probe(&["-f", url]).filter(|_| checks_status)
+    let is_plain = ["headers", "add_header", "data=", "auth=", "post(", " in "]
+        .iter()
+        .all(|it| !code.contains(it));
+    http::CURL
+        .probe(&["-f", url], &mut Vec::new())
+        .filter(|_| checks_status && is_plain)
 }
 
 fn valid_port(text: &str) -> Option<u16> {

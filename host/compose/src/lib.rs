@@ -5,6 +5,8 @@
 //! It parses with `granit-parser` and keeps the position of every value through interpolation,
 //! `extends`, `include` and merging, so that each error can name the line and column of the
 //! mistake. The commands `compose` and `stack` call it.
+#[cfg(test)]
+mod complete_lists;
 mod limits;
 mod place;
 mod tree;
@@ -17,12 +19,12 @@ mod emit;
 mod files;
 mod interpolate;
 mod json;
+mod keys;
 mod merge;
 mod parse;
 mod paths;
 mod suggest;
 mod unique;
-mod unsupported;
 mod words;
 
 mod change;
@@ -45,6 +47,7 @@ pub use emit::yaml;
 pub use files::{Discovery, Files, discover};
 pub use health::{Health, Probe};
 pub use json::json;
+pub use keys::KEYS;
 pub use limits::FILE_BYTES_MAX;
 pub use load::private::{PrivatePath, PrivateRole, private_paths_of_file};
 pub use load::{Loaded, Request, files_from_variable, load};

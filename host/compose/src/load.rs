@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use crate::canonical::canonical;
-use crate::de::{self, Ignored};
+use crate::de::{self, Refused, RefusedKey};
 use crate::files::{self, Files, normal};
 use crate::interpolate::{Unset, Variables};
 use crate::limits::{Budget, DECLARATIONS_MAX, LOADS_MAX, OVERRIDES_MAX, Size};
@@ -19,7 +19,7 @@ use crate::model::Compose;
 use crate::parse::documents;
 use crate::place::{Error, Place, Result, Warning};
 use crate::tree::{Kind, Node};
-use crate::{dotenv, paths, unique};
+use crate::{dotenv, paths, traefik, unique};
 
 /// Which files to load, and the environment of the user.
 #[derive(Clone, Debug, Default)]
@@ -56,6 +56,11 @@ pub struct Loaded {
     /// the name. They are not in `tree`, because `config` must not print secrets.
     pub included_values: BTreeMap<Place, String>,
     pub warnings: Vec<Warning>,
+    /// The files of the request, as messages show them.
+    pub files: Vec<String>,
+    pub(crate) refused: Vec<RefusedKey>,
+    /// An override can have removed the service that these come from.
+    pub(crate) traefik: traefik::Settings,
 }
 
 /// Loads the files of a project.
@@ -95,19 +100,24 @@ pub fn load(request: &Request, files: &dyn Files) -> Result<Loaded> {
     canonical(&mut tree, &loader.budget)?;
     unique::enforce(&mut tree);
 
-    let ignored = Ignored::default();
-    let compose: Compose = de::read(&tree, &ignored)?;
-    let mut warnings = loader.unset.warnings;
-    warnings.extend(ignored.warnings());
+    let refused = Refused::default();
+    let compose: Compose = de::read(&tree, &refused)?;
 
     Ok(Loaded {
+        files: request
+            .files
+            .iter()
+            .map(|path| loader.shown(path))
+            .collect(),
         name,
         folder,
         compose,
         tree,
         env,
         included_values: loader.included_values,
-        warnings,
+        warnings: loader.unset.warnings,
+        refused: refused.into_keys(),
+        traefik: loader.traefik,
     })
 }
 
@@ -139,6 +149,7 @@ struct Loader<'a> {
     budget: Budget,
     /// How often `include` and `extends` have loaded a file.
     loads: usize,
+    traefik: traefik::Settings,
 }
 
 impl<'a> Loader<'a> {
@@ -151,6 +162,7 @@ impl<'a> Loader<'a> {
             unset: Unset::default(),
             budget: Budget::default(),
             loads: 0,
+            traefik: traefik::Settings::default(),
         }
     }
 
@@ -225,6 +237,7 @@ impl<'a> Loader<'a> {
 
             let mut document = self.include(document, folder, env, stack)?;
             self.extend_all(&mut document, path, env)?;
+            self.traefik.note(&document, self.files, &self.budget)?;
             merged.add(document)?;
         }
         stack.pop();

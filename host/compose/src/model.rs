@@ -1,7 +1,7 @@
 //! The types of a compose file, as the specification defines them.
 //!
-//! A key that has no field here is an error, unless the module `unsupported` lists it or it starts
-//! with `x-`. The modules `unsupported` and `de` refer to these types by name.
+//! A key that has no field here is an error, unless `compose.keys` lists it or it starts
+//! with `x-`. The modules `keys` and `de` refer to these types by name.
 //!
 //! The doc comments of the structs and their fields are for users: they are the text of
 //! `docs/reference/compose.md`.

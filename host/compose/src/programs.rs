@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 
 use serde::de::DeserializeOwned;
 
-use crate::de::{self, Ignored};
+use crate::de::{self, Refused};
 use crate::health::{Health, health};
 use crate::limits::Budget;
 use crate::load::Loaded;
 use crate::model::{At, HealthModel, Milliseconds, StringOrList, Test, Words, milliseconds};
-use crate::place::{Place, Result};
+use crate::place::{Error, Place, Result};
 use crate::tree::Node;
 
 /// The type of the model that the reader is in, and a key that it leaves to this module.
@@ -78,39 +78,56 @@ impl Loaded {
     }
 }
 
-/// Translates the `HEALTHCHECK` of a Dockerfile. `test` has the form of a compose file.
+/// Translates the `HEALTHCHECK` of a Dockerfile. `test` has the form of a compose file. The durations and retries of
+/// `own` take precedence.
 pub fn health_of_image(
     test: &[String],
     options: &BTreeMap<String, String>,
+    own: &HealthModel,
     env: &BTreeMap<String, String>,
+    skip: &[String],
     at: &Place,
 ) -> Result<Option<Health>> {
-    let duration = |name: &str| milliseconds(options.get(name)?).ok().map(Milliseconds);
+    let invalid = |name: &str| {
+        Error::at(
+            at,
+            format!(
+                "invalid value '{:.40}' of {name}: correct it",
+                options[name]
+            ),
+        )
+    };
+    let duration = |name: &str| {
+        let parse = |text: &String| {
+            milliseconds(text)
+                .map(Milliseconds)
+                .map_err(|_| invalid(name))
+        };
+        options.get(name).map(parse).transpose()
+    };
+    let retries = options
+        .get("retries")
+        .map(|count| count.parse().map_err(|_| invalid("retries")));
+
     let value = HealthModel {
         test: Some(At {
             value: Test::List(test.to_vec()),
             at: at.clone(),
         }),
-        interval: duration("interval"),
-        timeout: duration("timeout"),
-        retries: options.get("retries").and_then(|count| count.parse().ok()),
-        start_period: duration("start_period"),
+        interval: own.interval.or(duration("interval")?),
+        timeout: own.timeout.or(duration("timeout")?),
+        retries: own.retries.or(retries.transpose()?),
+        start_period: own.start_period.or(duration("start_period")?),
         disable: false,
     };
-    health(
-        &At {
-            value,
-            at: at.clone(),
-        },
-        env,
-        &Budget::default(),
-    )
+    let at = at.clone();
+    health(&At { value, at }, env, skip, &Budget::default())
 }
 
 fn read<T: DeserializeOwned>(parent: Option<&Node>, key: &str) -> Result<Option<T>> {
     let node = parent
         .and_then(|parent| parent.get(key))
         .filter(|node| !node.is_null());
-    node.map(|node| de::read(node, &Ignored::default()))
+    node.map(|node| de::read(node, &Refused::default()))
         .transpose()
 }

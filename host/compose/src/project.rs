@@ -34,6 +34,9 @@ pub struct Project {
     pub secrets: Vec<ProjectFile>,
     pub configs: Vec<ProjectFile>,
     pub warnings: Vec<Warning>,
+    /// What stands in the way of each service, by its key. Each is one line with its remedy.
+    pub obstacles: BTreeMap<String, Vec<String>>,
+    pub flavour: Flavour,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -74,6 +77,8 @@ pub struct Service {
     pub request_timeout_ms: Option<u64>,
     pub http_port: Option<u16>,
     pub needs: Vec<Dependency>,
+    /// Whether a task keeps its files when it restarts. Only the caller knows whether the image has any.
+    pub keeps_files: bool,
     /// Whether `up` in the foreground shows the output of the service.
     pub attach: bool,
     /// `None`: the current image of the registry, or the local one if the registry does not answer.
@@ -130,6 +135,8 @@ pub struct VolumeMount {
     pub read_only: bool,
     /// The size limit of the volume, if its declaration has one.
     pub size_bytes: Option<u64>,
+    /// The folder of the volume that the tasks see in place of all of it.
+    pub subpath: Option<String>,
     pub at: Place,
 }
 
@@ -213,6 +220,25 @@ pub struct ProjectFile {
 pub enum Content {
     File(PathBuf),
     Text(String),
+}
+
+impl Flavour {
+    /// Labels that say which project something belongs to.
+    ///
+    /// `key` is the noun and key of a declaration in the file, such as `("volume", "data")`.
+    pub fn labels(self, project: &str, key: Option<(&str, &str)>) -> Labels {
+        let project = project.to_owned();
+        match self {
+            Flavour::Stack => Labels::from([("com.docker.stack.namespace".to_owned(), project)]),
+            Flavour::Compose => {
+                let mut labels = Labels::from([("com.docker.compose.project".to_owned(), project)]);
+                if let Some((noun, key)) = key {
+                    labels.insert(format!("com.docker.compose.{noun}"), key.to_owned());
+                }
+                labels
+            }
+        }
+    }
 }
 
 impl Service {

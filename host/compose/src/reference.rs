@@ -5,17 +5,20 @@
 mod page;
 mod source;
 
-use crate::de::{self, Ignored};
+use minicloud_keys::Verdict;
+
+use crate::de::{self, Refused};
+use crate::keys;
 use crate::load::{extends, include};
 use crate::model::Compose;
 use crate::parse::parse;
-use crate::unsupported;
 use page::Page;
 use source::{Definition, Model};
 
 const INTRODUCTION: &str = "\
     Every key that minicloud accepts in a compose file. Any other key is an error, unless it starts with \
-    `x-`. [Compose files](../run/compose-files.md) explains variables and merging. A flag without a command \
+    `x-`. An obstacle stops the command, unless the service [skips it](../start/existing-project.md#obstacles) as \
+    `compose:NAME`. [Compose files](../run/compose-files.md) explains variables and merging. A flag without a command \
     belongs to [`service create`](commands/workloads.md#minicloud-service-create), which lists its syntax and \
     default. A duration is written as `1m30s` or `500ms`, and a size as `64m` or `2g`. In a heading, `*` \
     is any name, and `[]` any item of a list.";
@@ -51,7 +54,7 @@ pub struct ServiceModel {
     pub working_dir: String,
 }
 pub struct BuildModel {
-    /// The path of the Dockerfile in the folder. The default is `Dockerfile`, if that exists.
+    /// The path of the Dockerfile in the folder. The default is `Dockerfile` or `dockerfile`, if that exists.
     pub dockerfile: String,
     /// The text of the Dockerfile.
     pub dockerfile_inline: String,
@@ -61,7 +64,7 @@ pub struct BuildModel {
 pub struct MinicloudModel {
     /// With `false`, the build ignores the Dockerfile. `true` confirms that a deployed service begins to follow it.
     pub dockerfile: bool,
-    /// Programs, line numbers of the Dockerfile, and packages that the build leaves out.
+    /// Programs, line numbers of the Dockerfile, and packages that the build leaves out, and accepted obstacles as `TOOL:KEY`.
     pub skip: StringOrList,
     /// As `--share-volumes`. It is on by default for a service that follows a Dockerfile.
     pub share_volumes: bool,
@@ -127,7 +130,7 @@ fn the_reader_knows_the_listed_keys() {
                     None => format!("{{'{step}': {yaml}}}"),
                 };
             }
-            let read = de::read::<Compose>(&parse("f.yml", &yaml).unwrap(), &Ignored::default());
+            let read = de::read::<Compose>(&parse("f.yml", &yaml).unwrap(), &Refused::default());
             !read.is_err_and(|error| error.to_string().contains("unknown key"))
         };
 
@@ -226,22 +229,21 @@ fn value(kind: &str, model: &Model, sections: &[Section<'_>]) -> String {
     }
 }
 
-/// Adds the keys of a struct that have no effect, grouped by the reason.
+/// Adds the keys that a struct has no field for, grouped by their reason or remedy.
 fn ignored_keys(page: &mut Page, name: &str) {
-    let mut silent = Vec::new();
-    let mut rows: Vec<[String; 2]> = Vec::new();
-    for key in unsupported::keys(name) {
-        let reason = unsupported::reason(name, key).unwrap();
-        match rows.iter_mut().find(|[_, known]| known == reason) {
-            _ if reason.is_empty() => silent.push(key),
-            Some([keys, _]) => keys.push_str(&format!(", `{key}`")),
-            None => rows.push([format!("`{key}`"), reason.to_owned()]),
+    let (mut harmless, mut refused) = (Vec::<[String; 2]>::new(), Vec::new());
+    for key in keys::of(name) {
+        let (rows, shown, text) = match keys::KEYS.verdict(key.name) {
+            Verdict::Harmless(reason) => (&mut harmless, key.written, reason),
+            Verdict::Refused(remedy) => (&mut refused, key.name, remedy),
+            _ => panic!("{} has no verdict", key.name),
+        };
+        match rows.iter_mut().find(|[_, known]| known == text) {
+            Some([keys, _]) => keys.push_str(&format!(", `{shown}`")),
+            None => rows.push([format!("`{shown}`"), text.to_owned()]),
         }
     }
 
-    page.table(["ignored with a warning", "reason"], &rows);
-    if !silent.is_empty() {
-        let keys = silent.join("`, `");
-        page.paragraph(&format!("Ignored without a warning: `{keys}`."));
-    }
+    page.table(["harmless", "reason"], &harmless);
+    page.table(["obstacle", "remedy"], &refused);
 }

@@ -1,33 +1,31 @@
 //! Derives routes from the labels that a compose file has for the proxy Traefik.
 //!
-//! A route must not expose more than the labels do. If that is in doubt, the result is a warning instead of
+//! A route must not expose more than the labels do. If that is in doubt, the result is an obstacle instead of
 //! a route. `translate` calls this module.
 mod labels;
 mod middleware;
 mod router;
 mod rule;
 mod scope;
+mod settings;
 mod sticky;
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use minicloud_core::spec::{HttpRoute, Labels};
+use minicloud_keys::{Obstacle, Table};
 
 use crate::limits::TRAEFIK_SCOPES_MAX;
 use crate::place::{Error, Result};
-use labels::{is_enabled, objects};
+use labels::{is_enabled, is_true, key_of, objects};
 use router::Router;
+pub use settings::Settings;
 use sticky::Sticky;
 
 const ADVICE: &str = "to expose the service anyway, use x-routes";
 
-/// Parts of the keys of labels that have no effect, and the reasons.
-const IGNORED: &[(&str, &str)] = &[
-    (".tcp.routers.", "routes are for HTTP; publish a port"),
-    (".udp.routers.", "routes are for HTTP; publish a port"),
-    (".frontend.rule", "it is for Traefik 1; use x-routes"),
-];
+const KEYS: Table = Table::new("traefik", include_str!("traefik/traefik.keys"));
 
 /// The routers of a project.
 pub struct Routers<'a> {
@@ -35,24 +33,31 @@ pub struct Routers<'a> {
     all: BTreeMap<&'a str, Vec<Router>>,
     /// The service and index of each router that gives no route. Only these can be bypassed.
     without_route: Vec<(&'a str, usize)>,
+    settings: &'a Settings,
 }
 
 /// What the labels of one service mean.
 #[derive(Default)]
 pub struct Derived {
     pub routes: Vec<HttpRoute>,
-    pub warnings: Vec<String>,
+    pub obstacles: Vec<Obstacle>,
 }
 
 impl<'a> Routers<'a> {
     /// Reads the labels of all services, because one service can define the middlewares of another.
-    pub fn new(project: &'a BTreeMap<String, Labels>) -> Result<Routers<'a>> {
+    pub fn new(
+        project: &'a BTreeMap<String, Labels>,
+        settings: &'a Settings,
+    ) -> Result<Routers<'a>> {
         let middlewares = objects(project.values().flatten(), "http.middlewares");
         let mut all = BTreeMap::new();
         let mut without_route = Vec::new();
         let mut scopes = 0;
 
-        for (key, labels) in project.iter().filter(|(_, labels)| is_enabled(labels)) {
+        for (key, labels) in project
+            .iter()
+            .filter(|(_, labels)| is_enabled(labels).unwrap_or(!settings.needs_enable))
+        {
             let services = objects(labels, "http.services");
             let mut routers = Vec::new();
             for (name, options) in objects(labels, "http.routers") {
@@ -82,7 +87,11 @@ impl<'a> Routers<'a> {
             }
             all.insert(key.as_str(), routers);
         }
-        Ok(Routers { all, without_route })
+        Ok(Routers {
+            all,
+            without_route,
+            settings,
+        })
     }
 
     pub fn derive(&self, key: &str, labels: &Labels) -> Derived {
@@ -93,35 +102,43 @@ impl<'a> Routers<'a> {
 
         let mut names = BTreeSet::new();
         for router in routers {
-            for remark in self.add_routes(key, router, &mut derived.routes, &mut names) {
-                let name = &router.name;
-                derived
-                    .warnings
-                    .push(format!("Traefik router '{name}' {remark}"));
-            }
+            let obstacles = self.add_routes(key, router, &mut derived.routes, &mut names);
+            derived.obstacles.extend(obstacles);
+        }
+        if let Some(at) = self
+            .settings
+            .guards_entry_point
+            .as_ref()
+            .filter(|_| !derived.routes.is_empty())
+        {
+            let remedy = format!(
+                "the service at {at} protects all routers of an entry point, and a route would not; {ADVICE}"
+            );
+            let written = "entryPoints.http.middlewares";
+            derived
+                .obstacles
+                .push(KEYS.refuse("entrypoints", written, &remedy));
         }
 
         for (name, options) in objects(labels, "http.services") {
             for (option, reason) in Sticky::of(&options).ignored {
-                derived.warnings.push(format!(
-                    "label 'traefik.http.services.{name}.{option}' is ignored: {reason}"
-                ));
+                let key = format!("services.{option}");
+                let label = format!("traefik.http.services.{name}.{option}");
+                derived.obstacles.push(KEYS.refuse(&key, &label, reason));
             }
         }
-
-        for (part, reason) in IGNORED {
-            let has_part =
-                |key: &&String| key.starts_with("traefik.") && key.to_lowercase().contains(part);
-            if let Some(key) = labels.keys().find(has_part) {
-                derived
-                    .warnings
-                    .push(format!("label '{key}' is ignored: {reason}"));
+        for (key, value) in labels
+            .iter()
+            .filter_map(|(label, value)| Some((key_of(label)?, value)))
+        {
+            if key != "services.loadbalancer.passhostheader" || !is_true(value) {
+                derived.obstacles.extend(KEYS.check(&key).err());
             }
         }
         derived
     }
 
-    /// Adds the routes of a router that are new and safe. Returns remarks about the router.
+    /// Adds the routes of a router that are new and safe. Returns its obstacles.
     ///
     /// `names` has the names of `routes`.
     fn add_routes(
@@ -130,13 +147,21 @@ impl<'a> Routers<'a> {
         router: &Router,
         routes: &mut Vec<HttpRoute>,
         names: &mut BTreeSet<String>,
-    ) -> Vec<String> {
+    ) -> Vec<Obstacle> {
+        let refuse = |reason: &str| {
+            let (name, remedy) = (&router.name, format!("{reason}; {ADVICE}"));
+            KEYS.refuse(
+                &format!("router.{name}"),
+                &format!("router {name}"),
+                &remedy,
+            )
+        };
         let candidates = match &router.routes {
             Ok(candidates) => candidates,
-            Err(reason) => return vec![format!("gives no route: {reason}; {ADVICE}")],
+            Err(reason) => return vec![refuse(reason)],
         };
 
-        let mut remarks = Vec::new();
+        let mut obstacles = router.middlewares.obstacles();
         for route in candidates {
             let name = route.name();
             if names.contains(&name) {
@@ -144,23 +169,17 @@ impl<'a> Routers<'a> {
             }
 
             match self.bypassed(key, router, route) {
-                Some(other) => remarks.push(format!(
-                    "gives no route for {name}: requests would bypass router '{}'; {ADVICE}",
+                Some(other) => obstacles.push(refuse(&format!(
+                    "requests for {name} would bypass router '{}'",
                     other.name
-                )),
+                ))),
                 None => {
                     routes.push(route.clone());
                     names.insert(name);
                 }
             }
         }
-
-        for (name, kind) in &router.middlewares.ignored {
-            remarks.push(format!(
-                "works without its middleware '{name}' ({kind}): requests reach the service unchanged"
-            ));
-        }
-        remarks
+        obstacles
     }
 
     /// Returns a router that keeps some requests of the route from service `key`. The router of another

@@ -8,6 +8,7 @@ mod external;
 mod files;
 mod mounts;
 mod names;
+mod obstacles;
 mod ports;
 mod routes;
 mod service;
@@ -56,6 +57,7 @@ pub fn translate(
         files,
         budget: Budget::default(),
         warnings: loaded.warnings.clone(),
+        obstacles: BTreeMap::new(),
     };
 
     for name in wanted.services.iter().chain(wanted.scale.keys()) {
@@ -97,6 +99,8 @@ pub fn translate(
         secrets,
         configs,
         warnings: context.warnings,
+        obstacles: context.obstacles,
+        flavour,
     })
 }
 
@@ -108,6 +112,7 @@ struct Context<'a> {
     /// For the env files and variables that services read.
     budget: Budget,
     warnings: Vec<Warning>,
+    obstacles: BTreeMap<String, Vec<String>>,
 }
 
 impl<'a> Context<'a> {
@@ -209,21 +214,8 @@ impl<'a> Context<'a> {
         Ok(enabled)
     }
 
-    /// Labels that say which project something belongs to.
-    ///
-    /// `key` is the noun and key of a declaration in the file, such as `("volume", "data")`.
     fn own_labels(&self, key: Option<(&str, &str)>) -> Labels {
-        let project = self.loaded.name.clone();
-        match self.flavour {
-            Flavour::Stack => Labels::from([("com.docker.stack.namespace".to_owned(), project)]),
-            Flavour::Compose => {
-                let mut labels = Labels::from([("com.docker.compose.project".to_owned(), project)]);
-                if let Some((noun, key)) = key {
-                    labels.insert(format!("com.docker.compose.{noun}"), key.to_owned());
-                }
-                labels
-            }
-        }
+        self.flavour.labels(&self.loaded.name, key)
     }
 
     /// The labels that the file sets, and those of the project.
@@ -242,15 +234,6 @@ impl<'a> Context<'a> {
         for (key, At { value: model, at }) in &self.loaded.compose.networks {
             let name =
                 self.declared_name(key, model.name.as_ref(), &model.external, at, "network")?;
-
-            if let Some(driver) = &model.driver
-                && !["overlay", "bridge", "default", ""].contains(&driver.value.as_str())
-            {
-                self.warn(
-                    &driver.at,
-                    format!("'{}' is ignored: every network is an overlay", driver.value),
-                );
-            }
 
             let pools = &model.ipam.config;
             if let Some(second) = pools.get(1).and_then(|pool| pool.subnet.as_ref()) {
@@ -315,6 +298,9 @@ impl<'a> Context<'a> {
                 ));
             }
 
+            if model.bound_folder().is_some() {
+                continue;
+            }
             volumes.push(ProjectVolume {
                 key: key.clone(),
                 name,

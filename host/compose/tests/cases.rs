@@ -154,11 +154,18 @@ fn run(mut case: Case) -> minicloud_compose::Result<String> {
 }
 
 fn warnings(project: &Project) -> String {
-    project
-        .warnings
-        .iter()
-        .map(|warning| format!("warning: {warning}\n"))
-        .collect()
+    let mut text = String::new();
+    for warning in &project.warnings {
+        text += &format!("warning: {warning}\n");
+    }
+    for (key, obstacles) in &project.obstacles {
+        text.extend(
+            obstacles
+                .iter()
+                .map(|it| format!("obstacle of {key}: {it}\n")),
+        );
+    }
+    text
 }
 
 fn paths_of_cases() -> Vec<PathBuf> {

@@ -12,6 +12,7 @@ use async_trait::async_trait;
 use minicloud_client::types::ImageImports;
 use minicloud_core::spec::{Digest, FileKind};
 use minicloud_core::task::{Exit, TaskState, TaskUsage};
+use minicloud_core::view::NodeView;
 use minicloud_engine::{
     CompilerCommand, ComponentSource, Console, Engine, EngineError, EngineOptions, GuestBucket,
     GuestFile, GuestFileKind, RunSpec, Task,
@@ -110,7 +111,7 @@ impl Executor for EngineExecutor {
             Some(other) => self.scratch.of_running(other).ok_or_else(|| {
                 TaskError::new(format!("task {other} does not run on this node: try again"))
             })?,
-            None => self.scratch.for_task(task.assigned.id).await,
+            None => self.scratch.for_assignment(&task.assigned).await,
         };
         let spec = RunSpec {
             scratch: Some(scratch.folder.clone()),
@@ -132,6 +133,10 @@ impl Executor for EngineExecutor {
         };
         let task = started.map_err(task_error)?;
         Ok(Arc::new(EngineTask(Arc::new(task), Some(scratch))))
+    }
+
+    fn note_view(&self, view: &NodeView) {
+        self.scratch.remove_those_of_removed_services(view);
     }
 
     fn tasks_max(&self) -> u32 {

@@ -72,6 +72,7 @@ fn change_template(task: &mut TaskTemplate, request: &UpdateService) -> Result<(
         if task.settings.tmpfs.remove(target).is_some() {
             continue;
         }
+        task.settings.subpaths.remove(target);
         remove_matching(
             &mut task.mounts,
             |mount| mount.target == *target,

@@ -1,5 +1,5 @@
 //! Rejects settings that the managers of the cluster do not all know yet.
-use minicloud_core::spec::ServiceSpec;
+use minicloud_core::spec::{HealthProbe, ServiceSpec};
 use minicloud_core::state::ClusterState;
 use minicloud_core::version::ClusterVersion;
 
@@ -42,6 +42,18 @@ pub fn check_version(state: &ClusterState, spec: &ServiceSpec) -> Result<(), Spe
                 "the setting '{setting}' needs version {needed} on all managers; upgrade them first"
             )));
         }
+        // An older worker would ignore it, and for example mount a whole volume in place of its subpath.
+        if needed >= ClusterVersion::V0_6 {
+            state.check_nodes_have(needed, &format!("the setting '{setting}'"))?;
+        }
+    }
+    let probe = spec.task.health.as_ref().map(|check| &check.probe);
+    if version < ClusterVersion::V0_6
+        && matches!(probe, Some(HealthProbe::Http { headers, .. }) if !headers.is_empty())
+    {
+        return Err(SpecError::conflict(
+            "headers of a health check need version 0.6 on all managers; upgrade them first",
+        ));
     }
     if let Some(option) = spec
         .routes

@@ -101,13 +101,13 @@ fn one_image_is_server_worker_and_command() {
         "src/migrate.ts failed: Error: no such table",
     );
     shop.replace("compose.yml", "npm start", "sh -c 'psql && npm start'");
-    assert_contains(&shop.refused("compose up -d"), "would now run without it");
+    assert_contains(&shop.refused("compose up -d"), "'psql' cannot run");
     assert_eq!(node.http(8000, "/"), Some(page));
 }
 
 #[test]
 #[ignore = "compiles an interpreter; cargo xtask test --full runs it"]
-fn only_a_server_runs_without_a_command_that_cannot_run() {
+fn a_command_that_cannot_run_is_an_obstacle() {
     let Some(shop) = project() else { return };
     let service = |keys: &str| {
         shop.write(
@@ -126,18 +126,10 @@ fn only_a_server_runs_without_a_command_that_cannot_run() {
     assert_contains(&shop.refused("compose check"), "needs /app/tools/start.sh");
     service("command: nest start, ports: ['8000:3000']");
     assert_contains(&shop.refused("compose check"), "'nest' cannot run");
-    shop.write("Dockerfile", "FROM node:22");
-    assert_contains(&shop.refused("compose check"), "'nest' cannot run");
-
-    // Version 0.4 has run both.
     service("command: sh -c 'npx prisma migrate deploy && npm start'");
-    assert_contains(&shop.ok("compose check"), "do NOT run");
+    assert_contains(&shop.refused("compose check"), "prisma");
     service("command: nest start, entrypoint: ./entry.sh, ports: ['8000:80']");
-    let printed = shop.ok("compose up -d");
-    assert_contains(&printed, "do NOT run");
-    assert_contains(&printed, "'nest' cannot run");
-    let page = shop.site.cluster.nodes[0].http(8000, "/page");
-    assert_contains(&page.unwrap().1, "/page since");
+    assert_contains(&shop.refused("compose up -d"), "'nest' cannot run");
 }
 
 #[test]

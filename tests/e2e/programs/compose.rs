@@ -2,9 +2,11 @@
 use std::io::{Read, Write};
 use std::net::TcpListener;
 use std::path::PathBuf;
+use std::process::Command;
 
 use super::cluster;
 use crate::routes::site::assert_contains;
+use crate::support::programs::{Background, installed};
 use crate::support::{Cluster, quote, wait_until};
 
 fn compose(cluster: &Cluster, text: &str) -> String {
@@ -168,7 +170,7 @@ fn check_lists_the_obstacles_of_all_services_without_a_node() {
         "services: {web: {build: {dockerfile: Dokerfile}}}",
     );
     let text = cluster.nodes[0].refused(&format!("{misspelt} check"));
-    assert_contains(&text, "Dokerfile does not exist");
+    assert_contains(&text, "Dokerfile; correct its name");
 }
 
 #[test]
@@ -195,4 +197,105 @@ fn a_service_gets_the_image_that_another_one_builds() {
             .unwrap()
             .contains("build")
     );
+}
+
+#[test]
+fn a_restart_keeps_the_files_of_a_task_and_a_new_version_does_not() {
+    let cluster = cluster();
+    let node = &cluster.nodes[0];
+    let compose = compose(
+        &cluster,
+        "services:
+           web:
+             image: app
+             network_mode: none
+             tmpfs: [/cache]
+             command: sh -c 'printf x >> page; printf y >> /cache/a; serve 3000'",
+    );
+    let after = |commands: &[&str]| {
+        for command in commands {
+            node.ok(&format!("{compose} {command}"));
+        }
+        node.ok(&format!("{compose} exec web cat page"))
+    };
+
+    assert_eq!(after(&["up -d"]), "of the imagex");
+    assert_eq!(after(&["restart"]), "of the imagexx");
+    node.ok(&format!("{compose} stop"));
+    node.ok("stop");
+    node.ok("start");
+    assert_eq!(after(&["start", "up -d"]), "of the imagexxx");
+
+    let folders = || {
+        Vec::from_iter(
+            node.data_dir
+                .join("task-files")
+                .read_dir()
+                .unwrap()
+                .flatten(),
+        )
+    };
+    let cached = std::fs::read_to_string(folders()[0].path().join("0/a")).unwrap();
+    assert_eq!(cached, "y", "a tmpfs begins empty");
+
+    assert_eq!(after(&["up -d --force-recreate"]), "of the imagex");
+    wait_until("only the new files are left", || folders().len() == 1);
+    node.ok(&format!("{compose} down"));
+    wait_until("the files are removed", || folders().is_empty());
+}
+
+#[test]
+fn a_task_and_sqlite_on_the_machine_exclude_each_other() {
+    if !installed(&["python3"]) {
+        return;
+    }
+    let cluster = cluster();
+    let (node, folder) = (&cluster.nodes[0], cluster.folder().join("data"));
+    std::fs::create_dir(&folder).unwrap();
+    let script = "import sqlite3, sys, time
+db = sqlite3.connect(sys.argv[1], timeout=0)
+db.executescript('PRAGMA journal_mode=WAL; CREATE TABLE IF NOT EXISTS t(a); INSERT INTO t VALUES (1)')
+print('committed', flush=True)
+time.sleep(int(sys.argv[2]))";
+    let python = |seconds: &str| {
+        let mut command = Command::new("python3");
+        command
+            .args(["-c", script])
+            .arg(folder.join("db"))
+            .arg(seconds);
+        command
+    };
+    let mount = |name: &str| {
+        quote(format!(
+            "type=bind,source={}{name},target=/db{name}",
+            folder.display()
+        ))
+    };
+
+    // SQLite in a task locks a database with such a folder.
+    let open = Background::start(python("600"));
+    open.line_with("committed");
+    for name in ["", "/db"] {
+        let error = node.refused(&format!(
+            "run --rm --mount {} app mkdir /db/db.lock",
+            mount(name)
+        ));
+        assert_contains(&error, "exists");
+    }
+    drop(open);
+
+    let command = quote("mkdir /db/db.lock && serve 3000");
+    node.ok(&format!(
+        "service create --name writer --mount {} app sh -c {command}",
+        mount("")
+    ));
+    let refused = python("0").output().unwrap();
+    assert_contains(
+        &String::from_utf8_lossy(&refused.stderr),
+        "database is locked",
+    );
+    node.ok("service rm writer");
+    wait_until("the lock has ended", || {
+        python("0").output().unwrap().status.success()
+    });
 }

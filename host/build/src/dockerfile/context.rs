@@ -1,14 +1,16 @@
 //! The files that `COPY` can read: those of the project, without the ignored and the private ones.
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use minicloud_node_base::data_dir;
-use minicloud_shell::path::resolve;
+use minicloud_shell::path::{file_name, resolve};
 
+use crate::git;
 use crate::private::Private;
-use crate::programs::tree::{Entry, Tree};
+use crate::programs::tree::{Entry, Tree, on_disk};
 
 const VERSION_CONTROL: [&str; 3] = [".git", ".hg", ".svn"];
 /// What tools have installed or generated for this machine.
@@ -28,7 +30,39 @@ pub struct Context {
 impl Context {
     /// `folder` is a real path.
     pub fn read(folder: &Path) -> anyhow::Result<Context> {
-        let private = Private::of(folder)?.without_source_folders();
+        Context::with(folder, Private::of(folder)?)
+    }
+
+    /// The same for a Dockerfile of the project. It can have an ignore file of its own, and copy env files.
+    pub fn for_dockerfile(folder: &Path, name: &str) -> anyhow::Result<Context> {
+        let mut private = Private::of(folder)?;
+        (private.dockerignore).add(&folder.join(format!("{name}.dockerignore")))?;
+        let mut context = Context::with(folder, private)?;
+
+        let is_env_file = |inner: &String| {
+            let size_bytes = match fs::symlink_metadata(on_disk(folder, inner)) {
+                Ok(found) if found.is_file() => found.len(),
+                _ => return false,
+            };
+            file_name(inner).starts_with(".env") && size_bytes <= SECRET_BYTES_MAX
+        };
+        let tracked = LazyCell::new(|| git::tracked(folder));
+        for inner in Vec::from_iter(context.left_out.extract_if(.., is_env_file)) {
+            let file = on_disk(folder, &inner);
+            let entry = match fs::metadata(&file)?.len() {
+                0 => Entry::Memory([].into()),
+                _ => Entry::EnvFile {
+                    is_tracked: tracked.contains(&inner[1..]),
+                    file: file.into(),
+                },
+            };
+            context.tree.insert(&inner, entry)?;
+        }
+        Ok(context)
+    }
+
+    fn with(folder: &Path, private: Private) -> anyhow::Result<Context> {
+        let private = private.without_source_folders();
         let mut reader = Reader::default();
         reader.add_folder("/", &mut vec![folder.to_owned()], &private)?;
         Ok(Context {

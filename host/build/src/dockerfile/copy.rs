@@ -52,15 +52,9 @@ impl Evaluator<'_, '_> {
         stage: &mut Stage,
     ) {
         let (variables, mut origin) = (stage.variables(), Origin::Context);
-        for flag in flags {
-            let value = flag.value.as_ref().map_or("", |value| &value.value);
-            match &*flag.name.value {
-                "from" => origin = self.origin(value, stage),
-                "chown" | "chmod" | "link" => {}
-                other => {
-                    return self.obstacle_of_line(format!("{verb} --{other} is not supported"));
-                }
-            }
+        self.check_flags(verb, flags);
+        if let Some(from) = flags.iter().find(|flag| flag.name.value == "from") {
+            origin = self.origin(from.value.as_ref().map_or("", |it| &it.value), stage);
         }
 
         let target = self.expand(target, &variables);
@@ -269,7 +263,7 @@ impl Evaluator<'_, '_> {
     }
 }
 
-fn matches(tree: &Tree, pattern: &str) -> Vec<String> {
+pub fn matches(tree: &Tree, pattern: &str) -> Vec<String> {
     if !pattern.contains(['*', '?', '[']) || tree.get(pattern).is_some() {
         return vec![pattern.to_owned()];
     }

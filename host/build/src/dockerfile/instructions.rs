@@ -6,7 +6,7 @@ use parse_dockerfile::{
     Command, HealthcheckArguments, HealthcheckInstruction, Instruction, JsonOrStringArray,
 };
 
-use super::{Evaluator, Health, Stage};
+use super::{Evaluator, Health, KEYS, Stage};
 use crate::programs::sandbox::{Files, Programs, Sandbox};
 use crate::programs::tree::Entry;
 
@@ -18,7 +18,7 @@ const PLATFORM: [(&str, &str); 5] = [
     ("TARGETOS", "linux"),
     ("TARGETVARIANT", ""),
 ];
-pub const NO_EFFECT: &str = "a task has no system packages, users or signals, so these are skipped";
+pub const NO_EFFECT: &str = "a task has no system packages, so these are skipped";
 
 type Variables = BTreeMap<String, String>;
 
@@ -38,6 +38,11 @@ impl Evaluator<'_, '_> {
     }
 
     pub(super) fn instruction(&mut self, instruction: &Instruction<'_>, stage: &mut Stage) {
+        // After a step has failed, further instructions would only miss its files.
+        if self.runner.is_some() && !self.recipe.findings.obstacles.is_empty() {
+            return;
+        }
+
         self.line = self.line_of(start_of(instruction).unwrap_or(0));
         if self.options.skip.contains(&self.line.to_string()) {
             return self
@@ -51,10 +56,11 @@ impl Evaluator<'_, '_> {
             Instruction::Arg(arg) => stage
                 .args
                 .extend(self.arguments(&arg.arguments.value, &variables)),
-            Instruction::Env(env) => stage
-                .process
-                .env
-                .extend(self.environment(&env.arguments.value, &variables)),
+            Instruction::Env(env) => {
+                let values = self.environment(&env.arguments.value, &variables);
+                stage.args.retain(|name, _| !values.contains_key(name));
+                stage.process.env.extend(values);
+            }
             Instruction::Workdir(workdir) => {
                 let folder = self.expand(&workdir.arguments.value, &variables);
                 stage.process.folder = path::resolve(&stage.process.folder, &folder);
@@ -84,10 +90,13 @@ impl Evaluator<'_, '_> {
                 for text in paths {
                     let path = path::resolve("/", &self.expand(&text.value, &variables));
                     self.create_folder(&path, stage);
-                    stage.volumes.insert(path);
+                    stage.volumes.insert(path, self.line);
                 }
             }
-            Instruction::Healthcheck(check) => stage.health = self.health(check),
+            Instruction::Healthcheck(check) => {
+                self.check_flags("HEALTHCHECK", &check.options);
+                stage.health = self.health(check);
+            }
             Instruction::Shell(shell) => {
                 stage.shell = shell
                     .arguments
@@ -98,18 +107,22 @@ impl Evaluator<'_, '_> {
             Instruction::Copy(it) => self.copy("COPY", &it.options, &it.src, &it.dest.value, stage),
             Instruction::Add(it) => self.copy("ADD", &it.options, &it.src, &it.dest.value, stage),
             Instruction::Run(run) => self.run(run, stage),
-            Instruction::User(_) => self.recipe.findings.list(NO_EFFECT, "USER"),
-            Instruction::Stopsignal(_) => self.recipe.findings.list(NO_EFFECT, "STOPSIGNAL"),
-            Instruction::Label(_) | Instruction::Maintainer(_) => self.note_labels(),
+            Instruction::User(user) => stage.user = self.expand(&user.arguments.value, &variables),
+            Instruction::Stopsignal(it) => {
+                let signal = self.expand(&it.arguments.value, &variables);
+                stage.stop_signal = Some((signal, self.line));
+            }
+            Instruction::Label(_) => self.check("LABEL"),
+            Instruction::Maintainer(_) => self.check("MAINTAINER"),
+            Instruction::Onbuild(_) => self.check("ONBUILD"),
             _ => self.obstacle_of_line("this instruction is not supported"),
         }
     }
 
-    fn note_labels(&mut self) {
-        let line = self.line.to_string();
-        self.recipe
-            .findings
-            .list("an image has no labels, so these lines are skipped", &line);
+    fn check(&mut self, instruction: &str) {
+        if let Err(obstacle) = KEYS.check(instruction) {
+            self.refuse(&obstacle);
+        }
     }
 
     fn create_folder(&mut self, path: &str, stage: &mut Stage) {

@@ -6,13 +6,16 @@ use super::archive::{self, Extraction};
 use super::copy::{LEFT_OUT, Origin};
 use super::instructions::NO_EFFECT;
 use super::tools::{self, Install, Use};
-use super::{Evaluator, Stage, go, node_tools, ruby};
+use super::{Evaluator, KEYS, Stage, go, node_tools, ruby, users};
 use crate::findings::SKIP;
 use crate::programs::sandbox::{Files, Programs, SCRIPT_COMMANDS_MAX, Sandbox};
 use crate::programs::tree::{Entry, Tree};
 
 /// Ends a here-document, whose own delimiter the parser does not keep.
 const END: &str = "END_OF_THE_DOCUMENT";
+
+const UNTRACKED: &str =
+    "no step of the build reads these env files, because Git does not track them";
 
 pub(super) const OWN_SETTINGS: &str =
     "'config' is skipped, so these tools use the settings of this machine";
@@ -26,17 +29,16 @@ struct Tools<'e, 'a, 'r> {
 impl Evaluator<'_, '_> {
     pub(super) fn run(&mut self, run: &RunInstruction<'_>, stage: &mut Stage) {
         let obstacles = self.recipe.findings.obstacles.len();
-        // After a failure, further steps would only fail too.
-        if self.runner.is_some() && obstacles > 0 {
-            return;
-        }
-
+        self.check_flags("RUN", &run.options);
         let mut mounted = Vec::new();
         for flag in &run.options {
             mounted.extend(self.mount(flag, stage));
         }
 
-        let (args, variables) = (self.run_command(run, stage), stage.variables());
+        let (args, mut variables) = (self.run_command(run, stage), stage.variables());
+        if let Some(home) = stage.home_of(&stage.user) {
+            variables.entry("HOME".to_owned()).or_insert(home);
+        }
         let mut tools = Tools {
             stage: stage.index,
             evaluator: self,
@@ -116,16 +118,18 @@ impl Evaluator<'_, '_> {
         };
 
         match (&*flag.name.value, field(&["type"]).unwrap_or("bind")) {
-            ("network", _) | ("mount", "cache" | "tmpfs") => return None,
+            ("network", _) if value == "none" => {
+                let remedy = "tools that run on this machine can reach the network";
+                self.refuse(&KEYS.refuse("RUN.network", "RUN --network=none", remedy));
+                return None;
+            }
+            ("mount", "cache" | "tmpfs") => return None,
             ("mount", "bind") => {}
             ("mount", kind) => {
                 self.obstacle_of_line(format!("RUN --mount=type={kind} is not supported"));
                 return None;
             }
-            (other, _) => {
-                self.obstacle_of_line(format!("RUN --{other} is not supported"));
-                return None;
-            }
+            _ => return None,
         }
 
         let target = path::resolve(
@@ -173,7 +177,9 @@ impl Programs for Tools<'_, '_, '_> {
         let created = match usage {
             None => return self.skip(&name, files),
             Some(Use::System) => {
-                evaluator.recipe.findings.list(NO_EFFECT, &name);
+                if !users::apply(&program.args, &mut files.tree) {
+                    evaluator.recipe.findings.list(NO_EFFECT, &name);
+                }
                 Vec::new()
             }
             Some(Use::Settings) => {
@@ -294,12 +300,15 @@ impl Evaluator<'_, '_> {
     ) -> Outcome {
         let command = program.args.join(" ");
         self.note_step(format!("run '{command:.200}' {place}"));
+        for file in files.tree.untracked_env_files() {
+            self.recipe.findings.list(UNTRACKED, &file);
+        }
         let Some(runner) = &mut self.runner else {
             files.is_incomplete = true;
             return Outcome::default();
         };
 
-        let ran = runner.run(place, program, stage, &mut files.tree);
+        let ran = (files.tree).for_step(|tree| runner.run(place, program, stage, tree));
         ran.unwrap_or_else(|error| {
             self.obstacle_of_line(format!("{error:#}"));
             Outcome {

@@ -1,10 +1,13 @@
 //! One stage of a Dockerfile: its files, and how its tasks start.
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 
-use minicloud_shell::Process;
+use minicloud_shell::{Process, path};
 
 use super::ruby::GEM_HOME;
+use crate::nginx;
 use crate::programs::sandbox::Files;
+use crate::programs::start::Start;
 use crate::programs::tree::Entry;
 
 const USUAL_FOLDERS: [&str; 13] = [
@@ -43,14 +46,21 @@ pub struct Stage {
     pub image: (String, usize),
     pub files: Files,
     pub process: Process,
-    /// The values of `ARG`, which only the instructions of this stage see.
+    /// The values of `ARG` that no later `ENV` has replaced. Only instructions see them.
     pub args: BTreeMap<String, String>,
     /// What runs an instruction in its shell form.
     pub shell: Vec<String>,
     /// Whether this stage has its own `CMD`. An `ENTRYPOINT` drops an inherited one.
     pub has_command: bool,
     pub ports: BTreeSet<u16>,
-    pub volumes: BTreeSet<String>,
+    /// Each folder with the line of its `VOLUME`.
+    pub volumes: BTreeMap<String, usize>,
+    /// As `USER` has it. Empty for root.
+    pub user: String,
+    /// Whether `ENV` sets the home folder. It is known only for the last stage.
+    pub has_own_home: bool,
+    /// With its line.
+    pub stop_signal: Option<(String, usize)>,
     pub health: Option<Health>,
 }
 
@@ -121,7 +131,7 @@ impl Stage {
         }
 
         let of_go = ["/go/bin", "/go/src"].iter().filter(|_| base == Base::Go);
-        let of_nginx = ["/etc/nginx/conf.d", "/usr/share/nginx/html"]
+        let of_nginx = ["/docker-entrypoint.d", "/usr/share/nginx/html"]
             .iter()
             .filter(|_| base == Base::Nginx);
         let of_node = ["/home/node"].iter().filter(|_| base == Base::Node);
@@ -139,6 +149,9 @@ impl Stage {
                 .insert(folder, Entry::Folder)
                 .expect("these are few folders");
         }
+        if base == Base::Nginx {
+            nginx::add_files_of_image(image, &mut stage.files.tree);
+        }
         stage
     }
 
@@ -149,13 +162,26 @@ impl Stage {
         }
     }
 
-    /// What an instruction sees. `ENV` takes precedence over `ARG`.
+    /// What an instruction sees. As in BuildKit, the later of `ARG` and `ENV` decides.
     pub fn variables(&self) -> BTreeMap<String, String> {
-        self.args
-            .clone()
-            .into_iter()
-            .chain(self.process.env.clone())
-            .collect()
+        let env = self.process.env.clone().into_iter();
+        env.chain(self.args.clone()).collect()
+    }
+
+    /// The env files that no mount hides: each path in the task, with the file of this machine.
+    pub fn env_files(&self, start: &Start) -> BTreeMap<String, PathBuf> {
+        let mut files = BTreeMap::new();
+        for (name, entry) in self.files.tree.below("/") {
+            let target = path::resolve("/", name);
+            if let Entry::EnvFile { file, .. } = entry
+                && !start
+                    .targets()
+                    .any(|it| path::below(&target, &it).is_some())
+            {
+                files.insert(target, file.to_path_buf());
+            }
+        }
+        files
     }
 
     /// The version of Python that the tag of the base image names, such as `3.11`.

@@ -186,7 +186,7 @@ fn variables_and_commands_follow_the_rules_of_docker() {
     assert_eq!(stage.python_version().unwrap(), "3.12");
     assert_eq!(
         (stage.ports, stage.volumes),
-        ([80, 81].into(), ["/data".to_owned()].into())
+        ([80, 81].into(), [("/data".to_owned(), 11)].into())
     );
     assert_eq!(
         stage.health.unwrap().test,
@@ -210,7 +210,7 @@ fn all_obstacles_are_listed_and_each_can_be_skipped() {
     assert!(private.obstacles[0].contains("'!.env' in .dockerignore"));
 
     let options = Options {
-        skip: ["curl", "make", "3", "4", "5", "6", "pip"]
+        skip: ["curl", "make", "3", "4", "5", "dockerfile:ONBUILD", "pip"]
             .map(str::to_owned)
             .into(),
         ..Options::default()

@@ -8,7 +8,7 @@ use minicloud_shell::{Process, path};
 
 use super::rehearsal::rehearse;
 use super::sandbox::Files;
-use super::start::{Clients, Start, clients};
+use super::start::Start;
 use crate::dockerfile::Context;
 use crate::{Findings, Plan};
 
@@ -18,11 +18,10 @@ const VARIABLES: [(&str, &str); 2] = [("PORT", "80"), ("FORWARDED_ALLOW_IPS", "*
 /// What the line `web` means for the command that the build has found.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Web {
+    /// The settings of the project name another application.
     Ignored,
-    /// It replaces that command if it can run.
-    Preferred,
-    /// The build has found no server.
-    Required,
+    /// It replaces that command.
+    Command,
 }
 
 /// Adds the findings about the command that the service runs. `is_added` says whether the image has a file.
@@ -48,37 +47,11 @@ pub fn choose_command(
         }
     }
     if let Some(line) = line {
-        let mut with_line = process.clone();
-        with_line.command = Process::shell_form(line);
-        match rehearse(&with_line, files.clone(), None)
-            .findings
-            .obstacles
-            .first()
-        {
-            Some(first) if web != Web::Required => plan.findings.note(format!(
-                "the application runs without the line 'web' of the Procfile, since {first}"
-            )),
-            _ => process = with_line,
-        }
+        process.command = Process::shell_form(line);
     }
 
-    // Version 0.4 served the application whatever the command was, and such a service must keep working.
-    let tried = rehearse(&process, files, start);
-    let is_server = match clients(plan) {
-        Clients::Unknown => tried.ends_with_application,
-        other => other == Clients::AtHttpPort,
-    };
-    let obstacles = &tried.findings.obstacles;
-    plan.ignores_command =
-        has_command && is_server && web != Web::Required && !obstacles.is_empty();
-    match plan.ignores_command {
-        true => plan.findings.warnings.push(format!(
-            "its command and entrypoint do NOT run, not even in part; the service only serves the application that the \
-             build has found. Remove them to choose that without this warning. In the way:\n  {}",
-            obstacles.join("\n  ")
-        )),
-        false => plan.findings.extend(&tried.findings),
-    }
+    let tried = rehearse(&process, files, start).findings;
+    plan.findings.extend(&tried);
     Ok(process)
 }
 

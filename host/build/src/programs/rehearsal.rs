@@ -16,8 +16,6 @@ const NOT_FOUND: u8 = 127;
 pub struct Rehearsal<'a> {
     process: &'a Process,
     pub findings: Findings,
-    /// Whether the last program serves the application of the project.
-    pub ends_with_application: bool,
     pub started: Vec<Program>,
     /// The last script that did not exist.
     missing: Option<String>,
@@ -32,7 +30,6 @@ pub fn rehearse<'a>(
     let mut rehearsal = Rehearsal {
         process,
         findings: Findings::default(),
-        ends_with_application: false,
         started: Vec::new(),
         missing: None,
         is_done: false,
@@ -42,7 +39,7 @@ pub fn rehearse<'a>(
     let Some(first) = args.first() else {
         if service.is_some() {
             (rehearsal.findings)
-                .obstacle("the image has no command: set 'command', or add CMD to its Dockerfile");
+                .obstacle("the Dockerfile has no CMD, and the command of its base image is unknown: set 'command', or add CMD");
         }
         return rehearsal;
     };
@@ -99,8 +96,6 @@ impl Programs for Rehearsal<'_> {
             self.findings.obstacle(obstacle);
         }
         self.is_done |= program.is_last;
-        self.ends_with_application =
-            program.is_last && servers::is_application(&program, self.process);
         self.started.push(program);
         Outcome::default()
     }

@@ -1,20 +1,9 @@
 //! What the command line of a web server says, for `rehearsal`.
 mod uwsgi;
 
-use minicloud_shell::{Process, Program};
+use minicloud_shell::Program;
 
 use super::tree::Tree;
-
-/// Whether the program serves the application that a build finds without any command.
-pub fn is_application(program: &Program, process: &Process) -> bool {
-    let has = |word: &str| program.args.iter().any(|arg| arg == word);
-    match program.args[0].as_str() {
-        "daphne" | "fastapi" | "gunicorn" | "hypercorn" | "uvicorn" | "uwsgi" => true,
-        "flask" => has("run"),
-        "node" => process.package.as_ref().is_some_and(|it| has(&it.main)),
-        _ => has("runserver"),
-    }
-}
 
 /// Returns one line for each setting that a task would refuse.
 pub fn obstacles(program: &Program, tree: &Tree) -> Vec<String> {

@@ -20,7 +20,7 @@ pub fn check_planned(tree: &Tree) -> anyhow::Result<()> {
     let sizes = Vec::from_iter(tree.below("/").map(|(path, entry)| match entry {
         Entry::Disk(file) => (path, file.metadata().map_or(0, |it| it.len() as usize)),
         Entry::Memory(content) => (path, content.len()),
-        Entry::Folder | Entry::Link(_) => (path, 0),
+        Entry::Folder | Entry::Link(_) | Entry::EnvFile { .. } => (path, 0),
     }));
     check_sizes(sizes.iter().map(|(_, bytes)| bytes).sum(), sizes)
 }

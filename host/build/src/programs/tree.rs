@@ -9,6 +9,7 @@ use std::{fs, ops};
 
 use anyhow::{Context, ensure};
 use minicloud_core::limits::IMAGE_PATH_DEPTH_MAX;
+use minicloud_core::text;
 use minicloud_engine::limits::COMPONENT_BYTES_MAX;
 use minicloud_shell::path::{below, parent, resolve};
 
@@ -24,6 +25,11 @@ pub enum Entry {
     Memory(Arc<[u8]>),
     /// A link that a tool has made, with its target. Only tools follow it.
     Link(Arc<Path>),
+    /// A private env file. No image has it, and a step can read it only if Git tracks it.
+    EnvFile {
+        file: Arc<Path>,
+        is_tracked: bool,
+    },
 }
 
 /// Each entry by its absolute path. The root has none.
@@ -38,9 +44,19 @@ impl Entry {
             }
             Entry::Disk(path) => fs::read(path),
             Entry::Memory(content) => Ok(content.to_vec()),
+            Entry::EnvFile { file, is_tracked } => match is_tracked {
+                true => Entry::Disk(file.clone()).content(),
+                false => Err(io::Error::other(
+                    "a step can read an env file only if Git tracks it",
+                )),
+            },
             Entry::Folder => Err(ErrorKind::IsADirectory.into()),
             Entry::Link(_) => Err(io::Error::other("an image cannot have links")),
         }
+    }
+
+    fn is_in_image(&self) -> bool {
+        !matches!(self, Entry::Link(_) | Entry::EnvFile { .. })
     }
 }
 
@@ -53,8 +69,49 @@ impl Tree {
         self.get(path) == Some(&Entry::Folder)
     }
 
+    /// Invalid bytes become replacement characters, because the tools that read such files accept them.
     pub fn text(&self, path: &str) -> Option<String> {
-        minicloud_core::text::decode(&self.get(path)?.content().ok()?).ok()
+        Some(text_of(&self.get(path)?.content().ok()?))
+    }
+
+    pub fn untracked_env_files(&self) -> Vec<String> {
+        let is_untracked = |entry: &Entry| {
+            matches!(
+                entry,
+                Entry::EnvFile {
+                    is_tracked: false,
+                    ..
+                }
+            )
+        };
+        let found = self.0.iter().filter(|(_, entry)| is_untracked(entry));
+        found.map(|(path, _)| path.clone()).collect()
+    }
+
+    /// Runs a step, which sees the env files that Git tracks as ordinary files, and does not see the others.
+    pub fn for_step<T>(&mut self, step: impl FnOnce(&mut Tree) -> T) -> T {
+        let is_env_file = |_: &String, entry: &mut Entry| matches!(entry, Entry::EnvFile { .. });
+        let env_files = Vec::from_iter(self.0.extract_if(.., is_env_file));
+        for (path, entry) in &env_files {
+            if let Entry::EnvFile {
+                file,
+                is_tracked: true,
+            } = entry
+            {
+                self.0.insert(path.clone(), Entry::Disk(file.clone()));
+            }
+        }
+
+        let result = step(self);
+
+        // What the step has written or removed stays so.
+        for (path, entry) in env_files {
+            let content = self.get(&path).and_then(|now| now.content().ok());
+            if content == entry.content().ok() && self.is_folder(parent(&path)) {
+                self.0.insert(path, entry);
+            }
+        }
+        result
     }
 
     /// Everything below a folder, with its path in that folder. A folder comes before its content.
@@ -117,11 +174,9 @@ impl Tree {
         for (path, entry) in self.below(folder) {
             if *entry == Entry::Folder {
                 let whole = resolve(folder, path);
-                let has_content = self
-                    .below(&whole)
-                    .any(|(_, entry)| !matches!(entry, Entry::Link(_)));
+                let has_content = self.below(&whole).any(|(_, entry)| entry.is_in_image());
                 files.extend((!has_content).then(|| (format!("{path}/"), Vec::new())));
-            } else if !matches!(entry, Entry::Link(_)) {
+            } else if entry.is_in_image() {
                 let content = entry
                     .content()
                     .with_context(|| format!("cannot read {path}"))?;
@@ -190,10 +245,15 @@ impl Tree {
                 }
                 Entry::Memory(content) => create(&target)?.write_all(&content)?,
                 Entry::Link(link) => symlink(link, target)?,
+                Entry::EnvFile { .. } => {}
             }
         }
         Ok(())
     }
+}
+
+pub fn text_of(bytes: &[u8]) -> String {
+    text::decode(bytes).unwrap_or_else(|_| text::clean(&String::from_utf8_lossy(bytes)))
 }
 
 pub fn on_disk(root: &Path, path: &str) -> PathBuf {

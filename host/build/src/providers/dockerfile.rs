@@ -1,4 +1,5 @@
 //! A project with a Dockerfile. Its last stage becomes an image with Python, Node.js, Go or Ruby, or a site.
+mod last_stage;
 mod managers;
 mod site;
 pub(super) mod steps;
@@ -7,6 +8,7 @@ use std::path::Path;
 
 use anyhow::Context as _;
 use minicloud_compose::{Place, health_of_image};
+use minicloud_core::external::usual_port;
 use minicloud_node_base::text_file;
 use minicloud_shell::Process;
 
@@ -14,40 +16,48 @@ use super::python::{self, Report};
 use super::{Project, Provider, Tools, go, javascript, node, ruby};
 use crate::cache::Work;
 use crate::dockerfile::{Base, Context, PYTHON_VERSION, Recipe, Source, Stage};
+use crate::findings::SKIP;
 use crate::plan::real;
 use crate::programs::rehearsal::rehearse;
 use crate::programs::size;
 use crate::{Dockerfile, Job, Output, Plan, programs};
 use steps::Steps;
 
-const USUAL: &str = "Dockerfile";
+/// BuildKit looks for these, in this order.
+const USUAL: [&str; 2] = ["Dockerfile", "dockerfile"];
 
 pub struct Described;
 
 impl Provider for Described {
     fn name(&self) -> &'static str {
-        USUAL
+        USUAL[0]
     }
 
     fn usual_sign(&self) -> Option<&'static str> {
-        Some(USUAL)
+        Some(USUAL[0])
     }
 
     fn detect(&self, project: &Project) -> anyhow::Result<Option<Plan>> {
         let read = |name: &Path| {
             let path = project.folder.join(name);
-            let text = text_file::read(&path).with_context(|| path.display().to_string())?;
+            let text = text_file::read(&path).with_context(|| {
+                let path = path.display();
+                format!("cannot read {path}; correct its name, or build without a Dockerfile")
+            })?;
             let name = name.strip_prefix(".").unwrap_or(name);
             anyhow::Ok((name.display().to_string(), text))
         };
         let (name, text) = match &project.options.dockerfile {
-            Dockerfile::Usual if project.has(USUAL) => read(USUAL.as_ref())?,
-            Dockerfile::Usual | Dockerfile::Ignored => return Ok(None),
+            Dockerfile::Usual => match USUAL.into_iter().find(|name| project.has(name)) {
+                Some(name) => read(name.as_ref())?,
+                None => return Ok(None),
+            },
+            Dockerfile::Ignored => return Ok(None),
             Dockerfile::Path(path) => read(path)?,
             Dockerfile::Text(text) => ("dockerfile_inline".to_owned(), text.clone()),
         };
 
-        let context = Context::read(&real(&project.folder)?)?;
+        let context = Context::for_dockerfile(&real(&project.folder)?, &name)?;
         let source = Source {
             name,
             text,
@@ -60,7 +70,9 @@ impl Provider for Described {
     fn survey(&self, plan: &mut Plan, job: &Job) -> anyhow::Result<()> {
         let (_, recipe) = described(plan);
         if recipe.stage.base == Base::Node {
-            return survey_node(plan, job);
+            let tried = node::survey(&recipe.stage, plan);
+            plan.findings.extend(&tried);
+            return Ok(());
         }
         if is_go(recipe) {
             let tried = go::survey(recipe, plan);
@@ -136,6 +148,9 @@ impl Provider for Described {
         let mut steps = Steps::new(python.as_ref(), &work, job)?;
         let recipe = source.evaluate(&plan.options, Some(&mut steps));
         recipe.findings.check()?;
+        if has_programs(planned) {
+            last_stage::findings(source, &recipe.stage, &plan.options).check()?;
+        }
         let commands =
             |recipe: &Recipe| Vec::from_iter(recipe.installs.iter().map(|it| it.args.clone()));
         anyhow::ensure!(
@@ -155,7 +170,7 @@ impl Provider for Described {
             return ruby::image(&recipe, &planned.stage.process, plan, tools, &work, job);
         }
         let Some(python) = python else {
-            return site::image(&recipe.stage, &work, &mut plan.defaults, job);
+            return site::image(&recipe.stage, &work, plan, job);
         };
         let mut files = recipe.stage.files.tree.files("/")?;
         files.extend(python.support);
@@ -177,19 +192,6 @@ pub(super) fn following(mut plan: Plan, source: Source) -> Plan {
 
 fn described(plan: &Plan) -> &(Source, Recipe) {
     plan.dockerfile.as_deref().expect("`detect` has set it")
-}
-
-/// A project with a fetch handler keeps its own engine, which is faster, unless the user asks for the Dockerfile.
-fn survey_node(plan: &mut Plan, job: &Job) -> anyhow::Result<()> {
-    let tried = node::survey(&described(plan).1.stage, plan);
-    plan.findings.extend(&tried);
-    if !plan.options.requires_dockerfile && javascript::has_fetch_handler(&plan.folder, job)? {
-        plan.findings.obstacle(
-            "the project has a fetch handler, which runs faster without its Dockerfile; \
-             to follow that anyway, set 'dockerfile: true' in x-minicloud",
-        );
-    }
-    Ok(())
 }
 
 fn is_python(recipe: &Recipe) -> bool {
@@ -229,9 +231,11 @@ fn describe(plan: &mut Plan, source: &Source, recipe: &Recipe) {
     }
 
     if has_programs(recipe) {
+        plan.findings
+            .extend(&last_stage::findings(source, stage, &plan.options));
         defaults
             .volumes
-            .extend(stage.volumes.iter().filter(|path| *path != "/").cloned());
+            .extend(stage.volumes.keys().filter(|path| *path != "/").cloned());
     }
 
     if is_go(recipe) {
@@ -284,9 +288,16 @@ fn describe(plan: &mut Plan, source: &Source, recipe: &Recipe) {
         // Its other lines would only repeat that.
         plan.findings = Default::default();
         plan.steps.clear();
+        let remedy = match usual_port(image) {
+            Some(port) => format!(
+                "run that server outside the cluster, and give the service 'x-minicloud: {{external: \"HOST:{port}\"}}'"
+            ),
+            None => "the last stage must be Python, Node.js, Ruby, a program in Go, or nginx that only serves files; \
+                     'minicloud build --help' lists the other kinds of projects"
+                .to_owned(),
+        };
         plan.findings.obstacle(format!(
-            "{at}: the programs of {image} cannot run in WebAssembly: the last stage must be Python, Node.js, Ruby, a program in Go, or nginx that only serves files; \
-             'minicloud build --help' lists the other kinds of projects"
+            "{at}: the programs of {image} cannot run in WebAssembly: {remedy}"
         ));
     }
 }
@@ -301,7 +312,14 @@ fn add_health(plan: &mut Plan, source: &Source, stage: &Stage) {
         column: 1,
     };
 
-    match health_of_image(&health.test, &health.options, &stage.process.env, &at) {
+    match health_of_image(
+        &health.test,
+        &health.options,
+        &Default::default(),
+        &stage.process.env,
+        &plan.options.skip,
+        &at,
+    ) {
         Ok(found) => {
             if let Some(check) = found.and_then(|it| it.check()) {
                 plan.defaults.set_health(&check);
@@ -309,8 +327,9 @@ fn add_health(plan: &mut Plan, source: &Source, stage: &Stage) {
         }
         // A service of a compose file can have its own check, and gets an obstacle otherwise.
         Err(_) if plan.options.start.is_some() => {}
-        Err(error) => plan.findings.note(format!(
-            "{error}; the image has no health check, so give its service --health-http or --health-tcp"
+        Err(error) => plan.findings.obstacle(format!(
+            "{error}; to build without a health check, add {} to {SKIP}",
+            health.line
         )),
     }
 }

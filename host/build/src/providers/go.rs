@@ -83,10 +83,6 @@ impl Provider for Go {
         Described.survey(plan, job)
     }
 
-    fn is_buildable(&self, _: &Plan, _: &Job) -> bool {
-        false
-    }
-
     fn has_programs(&self, _: &Plan) -> bool {
         true
     }

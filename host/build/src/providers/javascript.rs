@@ -99,10 +99,6 @@ impl Provider for JavaScript {
         Ok(())
     }
 
-    fn is_buildable(&self, plan: &Plan, job: &Job) -> bool {
-        check(&plan.folder, job).is_ok_and(|report| report.node.is_none())
-    }
-
     fn has_programs(&self, plan: &Plan) -> bool {
         !plan.is_site
     }
@@ -152,10 +148,6 @@ impl Provider for JavaScript {
         }
         generated
     }
-}
-
-pub fn has_fetch_handler(folder: &Path, job: &Job) -> anyhow::Result<bool> {
-    Ok(folder.join(MANIFEST).is_file() && check(folder, job)?.package.is_some())
 }
 
 fn check(folder: &Path, job: &Job) -> anyhow::Result<Report> {

@@ -13,7 +13,6 @@ use crate::cache::Work;
 use crate::dockerfile::Context;
 use crate::private::Private;
 use crate::programs::procfile::{self, Web};
-use crate::programs::start::{Clients, Start, clients};
 use crate::{Job, Output, Plan, programs};
 pub use interpreter::{Interpreter, Report, build_installs, check_installs};
 
@@ -72,14 +71,6 @@ impl Provider for Python {
         process(plan, &report).map(drop)
     }
 
-    fn is_buildable(&self, plan: &Plan, job: &Job) -> bool {
-        // Without a command, the application listens only on the HTTP port.
-        let has_command = plan.options.start.as_ref().is_some_and(Start::has_command);
-        (has_command || clients(plan) != Clients::Elsewhere)
-            && check(plan, job)
-                .is_ok_and(|report| report.has_application && !report.has_obstacles())
-    }
-
     fn has_programs(&self, _: &Plan) -> bool {
         true
     }
@@ -129,9 +120,8 @@ fn process(plan: &mut Plan, report: &Report) -> anyhow::Result<Process> {
     process.programs.insert(SERVE.to_owned());
 
     let web = match (report.has_application, report.from_procfile) {
-        (true, true) => Web::Preferred,
         (true, false) => Web::Ignored,
-        (false, _) => Web::Required,
+        _ => Web::Command,
     };
     procfile::choose_command(plan, process, web, |_| true)
 }

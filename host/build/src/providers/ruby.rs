@@ -99,10 +99,6 @@ impl Provider for Ruby {
         Described.survey(plan, job)
     }
 
-    fn is_buildable(&self, _: &Plan, _: &Job) -> bool {
-        false
-    }
-
     fn has_programs(&self, _: &Plan) -> bool {
         true
     }

@@ -17,6 +17,7 @@ use super::{Project, Provider, Tools};
 use crate::cache::Work;
 use crate::dockerignore::Dockerignore;
 use crate::folder::{self, Files};
+use crate::git::{self, Rules};
 use crate::plan::real;
 use crate::private::Private;
 use crate::settings::SETTINGS_FILE;
@@ -115,6 +116,8 @@ fn public_files(site: &Path, private: &Private, job: &Job) -> anyhow::Result<Fil
     private.remove(&mut files, site, job);
     if site != private.project {
         remove_copies_of_ignored(&mut files, site, private, job);
+    } else {
+        remove_ignored_by_git(&mut files, private, job)?;
     }
     for name in found {
         if !files.contains_key(&name) {
@@ -127,7 +130,7 @@ fn public_files(site: &Path, private: &Private, job: &Job) -> anyhow::Result<Fil
     let index = site.join("index.html");
     if index.is_file() && !files.contains_key("index.html") {
         bail!(
-            "{} would not be published: take it out of .dockerignore, or replace the link by a file",
+            "{} would not be published: take it out of .dockerignore and .gitignore, or replace the link by a file",
             index.display()
         );
     }
@@ -152,6 +155,35 @@ fn list_of_project(inside: &Path, private: &Private) -> Dockerignore {
         });
     }
     list
+}
+
+/// People keep dumps and credentials out of Git, and do not expect them on their site.
+fn remove_ignored_by_git(files: &mut Files, private: &Private, job: &Job) -> anyhow::Result<()> {
+    let site = &private.project;
+    let mut kept = git::not_ignored(site, Rules::All)?;
+    // The project around this folder ignores it, so it is the output of a build.
+    if !kept.contains(INDEX) {
+        kept = git::not_ignored(site, Rules::Own)?;
+    }
+
+    let is_kept = |name: &str| {
+        // A file below a link to a folder has the verdict of its target.
+        let real = site.join(name).canonicalize().unwrap_or_default();
+        let mut asked = Path::new(name).ancestors().map(|path| site.join(path));
+        kept.contains(&*private.relative(&real).to_string_lossy())
+            || asked.any(|path| private.is_asked_for(&path))
+    };
+    let ignored = Vec::from_iter(files.extract_if(.., |name, _| !is_kept(name)));
+    if let [(first, _), others @ ..] = &ignored[..] {
+        let more = match others.len() {
+            0 => String::new(),
+            count => format!(" and {count} more"),
+        };
+        job.warn(&format!(
+            "the site leaves out {first}{more}, which Git ignores; to publish a file or folder, add '!PATH' to .dockerignore"
+        ));
+    }
+    Ok(())
 }
 
 /// In Docker, the generator would not have seen the original.
@@ -219,6 +251,28 @@ mod tests {
     use std::os::unix::fs::symlink;
 
     use super::*;
+
+    #[test]
+    fn what_git_ignores_is_published_only_on_request() {
+        let parent = tempfile::tempdir().unwrap();
+        let site = parent.path().canonicalize().unwrap().join("dist");
+        fs::create_dir_all(site.join("css")).unwrap();
+        for name in ["index.html", "dump.sql", "css/a.css", "credentials.json"] {
+            fs::write(site.join(name), "").unwrap();
+        }
+        symlink("dump.sql", site.join("link")).unwrap();
+        fs::write(site.join(".gitignore"), "\u{feff}*.sql\r\ncss/\r\n").unwrap();
+        let published = |outer: &str, dockerignore: &str| {
+            fs::write(site.join("../.gitignore"), outer).unwrap();
+            fs::write(site.join(".dockerignore"), dockerignore).unwrap();
+            let files = public_files(&site, &Private::of(&site).unwrap(), &Job::silent(&[]));
+            Vec::from_iter(files.unwrap().into_keys()).join(" ")
+        };
+
+        assert_eq!(published("credentials.json", ""), "index.html");
+        assert_eq!(published("*.json", "!css"), "css/a.css index.html");
+        assert_eq!(published("dist/*", ""), "credentials.json index.html");
+    }
 
     #[test]
     fn only_public_files_are_published() {

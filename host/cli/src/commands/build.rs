@@ -93,7 +93,6 @@ impl Build {
         let mut options = Options::default();
         options.args = self.build_arg.iter().cloned().collect();
         (options.target, options.skip) = (self.target.clone(), self.skip.clone());
-        options.requires_dockerfile = self.file.is_some() || self.target.is_some();
         options.dockerfile = match &self.file {
             Some(file) => Dockerfile::Path(std::path::absolute(file)?),
             None if self.no_dockerfile => Dockerfile::Ignored,

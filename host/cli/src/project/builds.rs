@@ -65,14 +65,16 @@ impl Builds {
         source: &Build,
         options: &Options,
     ) -> anyhow::Result<&Built> {
-        // The command of a service does not change its image, and the survey has tried it.
-        let mut key = (source.folder.clone(), options.clone());
-        key.1.start = None;
-        let index = self
-            .0
-            .iter()
-            .position(|(done, _)| *done == key)
-            .unwrap_or(self.0.len());
+        // The command of a service rarely changes its image, and the survey has tried it.
+        let key = (source.folder.clone(), options.clone());
+        let fits = |((folder, done), built): &((PathBuf, Options), Built)| {
+            let mut wanted = options.clone();
+            if !built.depends_on_start {
+                wanted.start.clone_from(&done.start);
+            }
+            *folder == source.folder && *done == wanted
+        };
+        let index = self.0.iter().position(fits).unwrap_or(self.0.len());
         if index == self.0.len() {
             self.0
                 .push((key, build::build(client, &source.folder, options).await?));

@@ -7,7 +7,7 @@ use minicloud_build::{Dockerfile, Options, Start};
 use minicloud_client::Client;
 use minicloud_client::image::Reference;
 use minicloud_client::types::{ErrorKind, ImageDetail};
-use minicloud_compose::{Build, Loaded, MountSource, Probe, Project, Pull, Service, Source};
+use minicloud_compose::{Build, Loaded, MountSource, Project, Pull, Service, Source};
 use minicloud_core::spec::Digest;
 
 use super::builds::Builds;
@@ -186,31 +186,19 @@ pub fn options(loaded: &Loaded, service: &Service, source: &Build) -> anyhow::Re
         );
     }
 
-    start.http_port = service.http_port;
-    start
-        .ports
-        .extend(service.ports.iter().map(|port| Some(port.target)));
-    start
-        .ports
-        .extend(service.routes.iter().map(|route| route.port));
-    start
-        .ports
-        .extend(service.health.iter().map(|health| match health.probe {
-            Probe::Http { port, .. } => port,
-            Probe::Tcp { port } => Some(port),
-        }));
+    let model = &loaded.compose.services[&service.key].value;
+    start.user = model.user.clone().filter(|user| !user.is_empty());
+    start.is_in_stack = service.labels.contains_key("com.docker.stack.namespace");
 
     let mut options = Options::default();
     (options.args, options.start) = (source.args.clone(), Some(start));
     (options.target, options.skip) = (keys.target, keys.skip);
-    options.requires_dockerfile = keys.follows_dockerfile == Some(true);
     options.dockerfile = match (keys.dockerfile_inline, keys.dockerfile) {
         _ if keys.follows_dockerfile == Some(false) => Dockerfile::Ignored,
         (Some(text), _) => Dockerfile::Text(text),
-        // Version 0.4 ignored the key, so the file may be missing.
-        (None, Some(path)) if source.folder.join(&path).exists() => Dockerfile::Path(path.into()),
-        (None, Some(_)) => Dockerfile::Ignored,
-        (None, None) => Dockerfile::Usual,
+        // Compose writes this default into the files that it generates.
+        (None, Some(path)) if path != "Dockerfile" => Dockerfile::Path(path.into()),
+        (None, _) => Dockerfile::Usual,
     };
     Ok(options)
 }

@@ -2,7 +2,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use anyhow::Context;
+use anyhow::{Context, bail};
 use clap::Args;
 use minicloud_build::keep_out;
 use minicloud_compose::{
@@ -88,7 +88,7 @@ impl ProjectArgs {
 
     /// Loads the compose files.
     pub fn load(&self) -> anyhow::Result<Loaded> {
-        self.load_discovered(|files| files)
+        self.load_discovered(Ok)
     }
 
     /// Loads the compose files for a deployment. Unless the user names them, the file for production takes
@@ -101,7 +101,7 @@ impl ProjectArgs {
     pub fn load_for_preview(&self, mut env: BTreeMap<String, String>) -> anyhow::Result<Loaded> {
         let mut request = self.request()?;
         if request.files.is_empty() {
-            request.files = with_override(discover_files(&self.start(&request))?, "preview");
+            request.files = with_override(discover_files(&self.start(&request))?, "preview")?;
         }
 
         let beside = request
@@ -132,10 +132,13 @@ impl ProjectArgs {
         load_noting(&request)
     }
 
-    fn load_discovered(&self, choose: fn(Vec<PathBuf>) -> Vec<PathBuf>) -> anyhow::Result<Loaded> {
+    fn load_discovered(
+        &self,
+        choose: fn(Vec<PathBuf>) -> anyhow::Result<Vec<PathBuf>>,
+    ) -> anyhow::Result<Loaded> {
         let mut request = self.request()?;
         if request.files.is_empty() {
-            request.files = choose(discover_files(&self.start(&request))?);
+            request.files = choose(discover_files(&self.start(&request))?)?;
         }
 
         load_noting(&request)
@@ -238,16 +241,34 @@ fn load_noting(request: &Request) -> anyhow::Result<Loaded> {
     Ok(loaded)
 }
 
-/// Replaces the override file, which is for development, with `compose.PURPOSE.yml`.
-fn with_override(mut files: Vec<PathBuf>, purpose: &str) -> Vec<PathBuf> {
+/// Replaces the override file, which is for development, with `compose.PURPOSE.yml` or `docker-compose.PURPOSE.yml`.
+fn with_override(mut files: Vec<PathBuf>, purpose: &str) -> anyhow::Result<Vec<PathBuf>> {
     files.truncate(1);
-    let names = ["yaml", "yml"].map(|extension| format!("compose.{purpose}.{extension}"));
-    let mut beside = names
-        .iter()
-        .filter_map(|name| Some(files.first()?.with_file_name(name)));
-    let found = beside.find(|path| path.is_file());
+    let mut found = Vec::new();
+    for (prefix, extension) in [
+        ("", "yaml"),
+        ("", "yml"),
+        ("docker-", "yaml"),
+        ("docker-", "yml"),
+    ] {
+        let name = format!("{prefix}compose.{purpose}.{extension}");
+        found.extend(
+            files
+                .first()
+                .map(|main| main.with_file_name(name))
+                .filter(|path| path.is_file()),
+        );
+    }
+
+    if let [first, second, ..] = &found[..] {
+        bail!(
+            "both {} and {} exist: remove one, or name the files with -f",
+            first.display(),
+            second.display()
+        );
+    }
     files.extend(found);
-    files
+    Ok(files)
 }
 
 /// Finds the compose files of the directory `start`, and warns about those that are not used.

@@ -1,6 +1,9 @@
 //! Looks at the images of all services before anything is built. It lists what stands in the way, all at once, and
 //! fits the services to their images.
+mod env_files;
 mod images;
+mod redis;
+mod report;
 mod switch;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -9,14 +12,13 @@ use std::path::Path;
 use minicloud_build::{Findings, Following, Plan};
 use minicloud_client::Client;
 use minicloud_compose::{
-    DOCKERFILE_LABEL, Loaded, Place, Project, Service, Source, health_of_image,
+    DOCKERFILE_LABEL, Flavour, KEYS, Loaded, Place, Project, Service, Source, health_of_image,
 };
-use minicloud_core::spec::UpdateOrder;
 use tokio::task::spawn_blocking;
 
 use super::image;
 use crate::image::build::job;
-use crate::terminal::output::shown;
+use images::Kind;
 
 pub struct Survey<'a> {
     /// The names of the images that the cluster has. `None` without a cluster.
@@ -42,10 +44,13 @@ pub async fn for_cluster(
 ) -> anyhow::Result<()> {
     let mut survey = quick(client, loaded, project).await?;
     switch::check(client, loaded, project, &mut survey).await?;
-    survey.report()
+    survey.report()?;
+
+    env_files::add(project, &survey.plans);
+    Ok(())
 }
 
-/// Like [`for_cluster`], for a command that changes no service.
+/// Like [`for_cluster`], for a command that changes no service, or for a preview, which receives no env files.
 pub async fn of_builds(
     client: &Client,
     loaded: &mut Loaded,
@@ -87,36 +92,47 @@ impl<'a> Survey<'a> {
             }
         }
 
-        let mut dependents = BTreeMap::<String, Vec<String>>::new();
-        for service in &project.services {
-            for needed in &service.needs {
-                dependents
-                    .entry(needed.key.clone())
-                    .or_default()
-                    .push(service.key.clone());
-            }
-        }
-
+        let services = project.services.clone();
         for service in &mut project.services {
             let findings = self.findings.entry(service.key.clone()).or_default();
-            let is_built = matches!(service.source, Source::Build(_));
-            let is_single = match is_built.then(|| self.plans.get(&service.key)) {
-                Some(Some(plan)) => {
+            let keys = loaded.program_keys(&service.key)?;
+            for obstacle in project.obstacles.get(&service.key).into_iter().flatten() {
+                findings.obstacle(obstacle);
+            }
+
+            let is_single = match (&service.source, self.plans.get(&service.key)) {
+                (_, Some(plan)) => {
                     if let Some(following) = plan.following() {
-                        follow(loaded, service, &following, findings);
+                        follow(loaded, service, &following, &keys.skip, findings);
                     }
-                    switch::fit_command(loaded, service, plan)?;
+                    // The build of a site has judged the keys for nginx.
+                    if plan.following().is_some() && !plan.has_programs() {
+                        loaded.remove_key(&service.key, "entrypoint");
+                        loaded.remove_key(&service.key, "working_dir");
+                    }
                     !plan.has_programs()
                 }
-                Some(None) => false,
-                None => {
-                    let dependents = dependents.remove(&service.key).unwrap_or_default();
-                    images::examine(service, &dependents, self.known.as_ref(), findings)
+                (Source::Build(_), None) => false,
+                (Source::Image(_), None) => {
+                    let kind =
+                        images::examine(service, &services, loaded, self.known.as_ref(), findings);
+                    if kind == Kind::Redis {
+                        redis::replace(service, &keys, findings);
+                        loaded.remove_key(&service.key, "entrypoint");
+                        project.volumes.extend(redis::keep_data(
+                            service,
+                            &project.name,
+                            project.flavour,
+                        ));
+                    }
+                    kind != Kind::Other
                 }
             };
             if is_single {
-                drop_program_keys(loaded, service, findings)?;
+                refuse_program_keys(loaded, service, findings)?;
             }
+            // In Swarm, each task is a new container.
+            service.keeps_files = !is_single && project.flavour == Flavour::Compose;
         }
         Ok(())
     }
@@ -148,12 +164,6 @@ impl<'a> Survey<'a> {
             }
         });
         let findings = self.findings.entry(service.key.clone()).or_default();
-        let named = loaded.program_keys(&service.key)?.dockerfile;
-        if let Some(path) = named.filter(|path| !source.folder.join(path).exists()) {
-            findings.note(format!(
-                "{path} does not exist, so the build follows no Dockerfile: correct or remove the key 'dockerfile'"
-            ));
-        }
 
         match surveying.await? {
             Ok(plan) => {
@@ -167,27 +177,14 @@ impl<'a> Survey<'a> {
         Ok(())
     }
 
+    /// Prints the notes, and fails with the obstacles.
     pub fn report(&self) -> anyhow::Result<()> {
-        let mut services_by_note = BTreeMap::<String, Vec<&str>>::new();
-        for (key, findings) in &self.findings {
-            for note in findings.notes() {
-                services_by_note.entry(note).or_default().push(key);
-            }
-        }
-        for (note, keys) in services_by_note {
-            eprintln!("note: {}: {}", keys.join(", "), shown(&note));
-        }
+        report::report(&self.findings)
+    }
 
-        let mut all = Findings::default();
-        for (key, findings) in &self.findings {
-            for warning in &findings.warnings {
-                eprintln!("warning: service {key}: {}", shown(warning));
-            }
-            for obstacle in &findings.obstacles {
-                all.obstacle(format!("service {key}: {obstacle}"));
-            }
-        }
-        all.check()
+    /// One line for each thing that nothing has looked at.
+    pub fn unchecked(&self) -> Vec<String> {
+        report::unchecked(&self.findings)
     }
 }
 
@@ -196,20 +193,23 @@ fn follow(
     loaded: &Loaded,
     service: &mut Service,
     following: &Following<'_>,
+    skip: &[String],
     findings: &mut Findings,
 ) {
     service
         .labels
         .insert(DOCKERFILE_LABEL.to_owned(), following.file.to_owned());
-    if service.change(loaded).settings.share_volumes == Some(true) && !service.is_job() {
-        service.update.order.get_or_insert(UpdateOrder::StartFirst);
+    if let Some(home) = &following.home {
+        service.env.entry("HOME".to_owned()).or_insert(home.clone());
     }
 
-    let has_own = loaded.compose.services[&service.key]
-        .value
-        .healthcheck
-        .is_some();
-    if let Some((test, options, line)) = following.health.filter(|_| !has_own) {
+    let model = &loaded.compose.services[&service.key].value;
+    if let Some((test, options, line)) = following.health.filter(|_| !model.has_own_health()) {
+        let own = model
+            .healthcheck
+            .clone()
+            .map(|it| it.value)
+            .unwrap_or_default();
         let at = Place {
             file: following.file.into(),
             line,
@@ -221,7 +221,7 @@ fn follow(
             .into_iter()
             .chain(service.env.clone())
             .collect();
-        match health_of_image(test, options, &env, &at) {
+        match health_of_image(test, options, &own, &env, skip, &at) {
             Ok(health) => service.health = health,
             Err(error) => findings.obstacle(format!(
                 "{error}; give the service a 'healthcheck' of its own, or 'healthcheck: {{disable: true}}'"
@@ -230,7 +230,8 @@ fn follow(
     }
 }
 
-fn drop_program_keys(
+/// An image that is a single program has no use for them.
+fn refuse_program_keys(
     loaded: &mut Loaded,
     service: &Service,
     findings: &mut Findings,
@@ -242,9 +243,12 @@ fn drop_program_keys(
     ];
     for (key, at) in places {
         if let Some(at) = at {
-            findings.note(format!(
-                "{at}: '{key}' is ignored, because this image is a single program"
-            ));
+            let obstacle = KEYS.refuse(
+                key,
+                key,
+                "this image is a single program, so give it arguments with 'command'",
+            );
+            findings.refuse(&at.to_string(), &obstacle, &keys.skip);
             loaded.remove_key(&service.key, key);
         }
     }

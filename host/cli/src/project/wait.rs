@@ -1,6 +1,7 @@
 //! Waits until services have started, are healthy or have completed. If that fails, the error gives
 //! the reason.
 mod failures;
+mod listening;
 mod timeout;
 
 use std::collections::BTreeMap;
@@ -220,12 +221,16 @@ pub async fn stable(
     }
 }
 
-/// Waits until the service has started and its published ports are open.
-pub async fn serving(client: &Client, name: &str) -> anyhow::Result<()> {
-    service(client, name, Condition::Started).await?;
-    match ports::closed(client, name).await?.into_iter().next() {
+/// Waits until the service has started, its published ports are open, and it listens on one of them.
+pub async fn serving(client: &Client, service: &Service) -> anyhow::Result<()> {
+    self::service(client, &service.name, Condition::Started).await?;
+    match ports::closed(client, &service.name)
+        .await?
+        .into_iter()
+        .next()
+    {
         Some(closed) => bail!(closed),
-        None => Ok(()),
+        None => listening::check(client, service).await,
     }
 }
 

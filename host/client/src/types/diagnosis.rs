@@ -46,6 +46,8 @@ pub struct Explanation {
     pub advice: Vec<String>,
     /// The task whose log probably shows the cause. Absent if the caller may not read it.
     pub failed_task: Option<TaskId>,
+    /// The targets of the published TCP ports of a service on which none of its tasks listens.
+    pub closed_ports: Vec<u16>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, IntoParams)]

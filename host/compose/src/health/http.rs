@@ -1,161 +1,117 @@
 //! Translates a command line of `curl` or `wget` to the request that it makes.
 //!
-//! The node sends a plain GET. A command that needs more, such as a body or a login, has no translation.
+//! The node sends a GET with headers. `curl.keys` and `wget.keys` list the options that this covers.
+use std::collections::BTreeMap;
+
+use minicloud_keys::{Obstacle, Table};
+
 use super::{Probe, is_localhost, valid_port};
 
-/// The options of a program. Those that are not listed take no value, and do not change the request.
 pub(super) struct Program {
-    /// Short options that take a value, which follows in the same word or in the next one.
+    keys: Table,
+    /// Each short option with its long name, as `LETTER=NAME`.
     short: &'static str,
-    /// Long options that take a value, after `=` or in the next word.
-    long: &'static [&'static str],
-    /// Options that choose the method.
-    method: &'static [&'static str],
-    /// Options that make another request than the node can.
-    unsupported: &'static [&'static str],
+    /// The options that take a value, which follows in the same word or in the next one.
+    with_value: &'static str,
 }
 
 pub(super) const CURL: Program = Program {
-    short: "AbcCDeHmorwXyYz",
-    long: &[
-        "cacert",
-        "connect-timeout",
-        "cookie",
-        "cookie-jar",
-        "dump-header",
-        "header",
-        "keepalive-time",
-        "limit-rate",
-        "max-filesize",
-        "max-redirs",
-        "max-time",
-        "noproxy",
-        "output",
-        "range",
-        "referer",
-        "request",
-        "retry",
-        "retry-delay",
-        "retry-max-time",
-        "speed-limit",
-        "speed-time",
-        "stderr",
-        "url",
-        "user-agent",
-        "write-out",
-    ],
-    method: &["X", "request"],
-    unsupported: &[
-        "d",
-        "F",
-        "K",
-        "T",
-        "u",
-        "x",
-        "abstract-unix-socket",
-        "config",
-        "data",
-        "data-binary",
-        "data-raw",
-        "data-urlencode",
-        "form",
-        "json",
-        "proxy",
-        "unix-socket",
-        "upload-file",
-        "user",
-    ],
+    keys: Table::new("curl", include_str!("curl.keys")),
+    short: "4=ipv4 6=ipv6 A=user-agent b=cookie c=cookie-jar d=data D=dump-header e=referer f=fail F=form g=globoff H=header \
+        i=include I=head k=insecure K=config L=location m=max-time N=no-buffer o=output q=disable r=range s=silent \
+        S=show-error T=upload-file u=user v=verbose w=write-out x=proxy X=request #=progress-bar",
+    with_value: "cacert config connect-timeout cookie cookie-jar data data-binary data-raw data-urlencode dump-header form \
+        header json keepalive-time max-redirs max-time noproxy output proxy range referer request resolve retry retry-delay \
+        retry-max-time stderr unix-socket upload-file url user user-agent write-out",
 };
 
-/// The `wget` of GNU and that of BusyBox. `-n` takes a value, because `-nv` is one option.
+/// The `wget` of GNU and that of BusyBox.
 pub(super) const WGET: Program = Program {
-    short: "anoOPtTUwY",
-    long: &[
-        "append-output",
-        "connect-timeout",
-        "directory-prefix",
-        "dns-timeout",
-        "header",
-        "max-redirect",
-        "method",
-        "output-document",
-        "output-file",
-        "read-timeout",
-        "referer",
-        "timeout",
-        "tries",
-        "user-agent",
-        "wait",
-        "waitretry",
-    ],
-    method: &["method"],
-    unsupported: &[
-        "i",
-        "body-data",
-        "body-file",
-        "http-password",
-        "http-user",
-        "input-file",
-        "password",
-        "post-data",
-        "post-file",
-        "user",
-    ],
+    keys: Table::new("wget", include_str!("wget.keys")),
+    short: "4=inet4-only 6=inet6-only a=append-output i=input-file o=output-file O=output-document P=directory-prefix q=quiet \
+        s=spider S=server-response t=tries T=timeout U=user-agent v=verbose w=wait Y=proxy",
+    with_value: "append-output body-data body-file connect-timeout directory-prefix dns-timeout header http-password \
+        http-user input-file max-redirect method output-document output-file password post-data post-file proxy \
+        read-timeout referer timeout tries user user-agent wait waitretry",
 };
 
 impl Program {
-    pub(super) fn probe(&self, words: &[&str]) -> Option<Probe> {
-        let mut urls = Vec::new();
-        let mut words = words.iter().copied();
+    pub(super) fn probe(&self, words: &[&str], refused: &mut Vec<Obstacle>) -> Option<Probe> {
+        let (mut urls, mut headers) = (Vec::new(), BTreeMap::new());
+        let mut add_header = |name: &str, value: &str| {
+            headers.insert(name.trim().to_ascii_lowercase(), value.trim().to_owned());
+        };
 
-        while let Some(word) = words.next() {
-            if !word.starts_with('-') {
-                urls.push(word);
-                continue;
-            }
-            let Some((name, joined)) = self.option_with_value(word) else {
-                continue;
-            };
-
-            let value = joined.or_else(|| words.next())?;
-            let is_other_method = self.method.contains(&name)
-                && !["GET", "HEAD"].contains(&value.to_ascii_uppercase().as_str());
-            if is_other_method || self.unsupported.contains(&name) {
-                return None;
-            }
-            if name == "url" {
-                urls.push(value);
+        for (name, value) in self.options(words)? {
+            refused.extend(self.keys.check(name).err());
+            match name {
+                "url" => urls.push(value),
+                "header" => value
+                    .split_once(':')
+                    .map(|(name, value)| add_header(name, value))?,
+                "referer" | "user-agent" => add_header(name, value),
+                // Without `=`, the value names a file.
+                "cookie" => value.contains('=').then(|| add_header(name, value))?,
+                "method" | "request"
+                    if !["GET", "HEAD"].contains(&value.to_ascii_uppercase().as_str()) =>
+                {
+                    return None;
+                }
+                _ => {}
             }
         }
 
         match urls[..] {
-            [url] => request(url),
+            [url] => request(url, headers),
             _ => None,
         }
     }
 
-    /// Returns the option in `word` that takes a value, and the value if it is in the same word.
-    fn option_with_value<'a>(&self, word: &'a str) -> Option<(&'a str, Option<&'a str>)> {
-        if let Some(long) = word.strip_prefix("--") {
-            if let Some((name, value)) = long.split_once('=') {
-                return Some((name, Some(value)));
-            }
-            return (self.long.contains(&long) || self.unsupported.contains(&long))
-                .then_some((long, None));
-        }
+    /// Returns the long name and the value of each option. A word that is no option has the name `url`.
+    fn options<'a>(&self, words: &[&'a str]) -> Option<Vec<(&'a str, &'a str)>> {
+        let takes_value = |name: &str| self.with_value.split_whitespace().any(|it| it == name);
+        let (mut options, mut words) = (Vec::new(), words.iter().copied());
 
-        // Short options can share a word, as in `-fso`.
-        for (at, letter) in word.char_indices() {
-            let (name, rest) = word[at..].split_at(letter.len_utf8());
-            if self.short.contains(letter) || self.unsupported.contains(&name) {
-                return Some((name, Some(rest).filter(|rest| !rest.is_empty())));
+        while let Some(word) = words.next() {
+            let word = if word == "-nv" { "--no-verbose" } else { word };
+            if let Some(long) = word.strip_prefix("--") {
+                options.push(match long.split_once('=') {
+                    Some(pair) => pair,
+                    None if takes_value(long) => (long, words.next()?),
+                    None => (long, ""),
+                });
+            } else if let Some(mut letters) = word.strip_prefix('-') {
+                // Short options can share a word, as in `-fso`.
+                while let Some(first) = letters.chars().next() {
+                    let (letter, rest) = letters.split_at(first.len_utf8());
+                    let name = self.long_name(letter).unwrap_or(letter);
+                    let (value, others) = match rest {
+                        "" if takes_value(name) => (words.next()?, ""),
+                        _ if takes_value(name) => (rest, ""),
+                        _ => ("", rest),
+                    };
+                    options.push((name, value));
+                    letters = others;
+                }
+            } else {
+                options.push(("url", word));
             }
         }
-        None
+        Some(options)
+    }
+
+    fn long_name(&self, letter: &str) -> Option<&'static str> {
+        let mut pairs = self
+            .short
+            .split_whitespace()
+            .filter_map(|pair| pair.split_once('='));
+        pairs
+            .find(|(short, _)| *short == letter)
+            .map(|(_, long)| long)
     }
 }
 
-fn request(url: &str) -> Option<Probe> {
+fn request(url: &str, headers: BTreeMap<String, String>) -> Option<Probe> {
     // The fragment is not sent.
     let url = url.split('#').next()?;
     let rest = match url.split_once("://") {
@@ -172,6 +128,7 @@ fn request(url: &str) -> Option<Probe> {
     };
     is_localhost(host).then(|| Probe::Http {
         port: Some(port),
+        headers,
         path: format!("/{}", path.strip_prefix('/').unwrap_or(path)),
     })
 }

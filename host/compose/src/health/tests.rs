@@ -22,7 +22,10 @@ fn read(test: Test) -> Result<Option<Probe>> {
         at: place(),
     };
     let env = BTreeMap::from([("PORT".to_owned(), "81".to_owned())]);
-    Ok(health(&model, &env, &Budget::default())?.map(|health| health.probe))
+    Ok(
+        health(&model, &env, &["curl:http2".to_owned()], &Budget::default())?
+            .map(|health| health.probe),
+    )
 }
 
 fn shell(text: &str) -> Result<Option<Probe>> {
@@ -33,6 +36,7 @@ fn http(port: u16, path: &str) -> Option<Probe> {
     Some(Probe::Http {
         port: Some(port),
         path: path.to_owned(),
+        headers: BTreeMap::new(),
     })
 }
 
@@ -104,7 +108,7 @@ fn the_usual_spellings_of_curl_and_wget_are_translated() {
         "curl -f -X GET http://localhost:81/a",
         "curl -fsSLXHEAD --retry 3 --retry-delay 1 --noproxy '*' LOCALHOST:81/a",
         "curl --request GET --url http://localhost:81/a#top",
-        "curl -f -H 'Accept: text/html;q=1' -w '%{http_code}' 'http://localhost:81/a'",
+        "curl -f --http2 -w '%{http_code}' 'http://localhost:81/a'",
         "curl -f http://localhost:81/a>/dev/null 2>&1||exit 1;",
         "curl -f http://localhost:81/a && exit 0 || exit 1 # a comment",
         "curl -f \\\n  http://$(hostname):$PORT/a\n",
@@ -112,8 +116,8 @@ fn the_usual_spellings_of_curl_and_wget_are_translated() {
         "sh -c 'curl -f http://localhost:81/a || exit 1'",
         "wget -qO /dev/null http://localhost:81/a",
         "wget -qO- -T5 -t 1 http://localhost:81/a",
-        "wget -nv -Y off -U probe --spider http://localhost:81/a",
-        "wget --output-document /dev/null --header 'A: b' --method=HEAD http://[::1]:81/a",
+        "wget -nv -Y off --spider http://localhost:81/a",
+        "wget --output-document /dev/null --method=HEAD http://[::1]:81/a",
     ] {
         assert_eq!(shell(text), Ok(http(81, "/a")), "{text}");
     }
@@ -130,9 +134,8 @@ fn other_commands_are_errors_with_a_position() {
         "nc -z db 5432",
         "curl https://localhost/",
         "curl -XPOST http://localhost/",
-        "curl -fsd a=1 http://localhost/",
-        "curl -u me:secret http://localhost/",
-        "wget --post-data=a http://localhost/",
+        "nc -zu localhost 53",
+        "curl -b cookies.txt http://localhost/",
         "curl http://localhost/ | grep ok",
         "curl http://localhost/ > /tmp/page",
         "curl http://localhost/\nfalse",
@@ -145,6 +148,37 @@ fn other_commands_are_errors_with_a_position() {
             error.starts_with("f.yml:7:13: unsupported health check '")
                 && error.contains("a component cannot start other programs"),
             "{text}: {error}"
+        );
+    }
+}
+
+#[test]
+fn headers_are_sent() {
+    for text in [
+        "curl -f -H 'Host: shop.example' -A probe -b a=1 http://localhost/",
+        "wget --header='HOST:shop.example' -Uprobe --header 'Cookie: a=1' localhost",
+    ] {
+        let Ok(Some(Probe::Http { headers, .. })) = shell(text) else {
+            panic!("{text}");
+        };
+        let expected = r#"{"cookie": "a=1", "host": "shop.example", "user-agent": "probe"}"#;
+        assert_eq!(format!("{headers:?}"), expected);
+    }
+}
+
+#[test]
+fn an_option_that_is_not_listed_is_an_obstacle() {
+    for (text, name) in [
+        ("curl -fsd a=1 localhost", "curl:data"),
+        ("curl -u me:secret localhost", "curl:user"),
+        ("curl --resolve a:80:192.0.2.1 localhost", "curl:resolve"),
+        ("curl -fZ localhost", "curl:Z"),
+        ("wget --post-data=a localhost", "wget:post-data"),
+    ] {
+        let error = shell(text).unwrap_err().to_string();
+        assert!(
+            error.contains(&format!("add '{name}' to 'skip'")),
+            "{error}"
         );
     }
 }

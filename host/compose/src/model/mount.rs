@@ -10,6 +10,8 @@ pub struct VolumeModel {
     pub name: Option<At<String>>,
     /// `local` or `default`. Other drivers are an error.
     pub driver: Option<At<String>>,
+    /// `o: bind` with a `device` mounts that folder of the machine. Other options are obstacles.
+    pub driver_opts: KeyValues,
     /// With `true`, the volume must exist, and is not a part of the project.
     pub external: External,
     /// Labels of the volume.
@@ -57,9 +59,14 @@ pub struct TmpfsModel {
     pub size: Option<Bytes>,
 }
 
-/// No option of a mounted volume has an effect.
-#[derive(Clone, Copy, Debug, Default, Deserialize)]
-pub struct VolumeOptionsModel {}
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default)]
+pub struct VolumeOptionsModel {
+    /// `true` is an obstacle for a service that is built, whose empty volumes receive the files of its image.
+    pub nocopy: bool,
+    /// A folder in the volume. The tasks see only this folder, and it must exist.
+    pub subpath: Option<String>,
+}
 
 #[derive(Clone, Copy, Debug, Default, Deserialize)]
 #[serde(default)]
@@ -106,4 +113,20 @@ pub struct FileMountModel {
     pub source: Option<String>,
     /// The path in the task, as in `--secret` and `--config`. The default is the source.
     pub target: Option<String>,
+}
+
+impl VolumeModel {
+    /// The folder of the machine that `driver_opts` names.
+    pub fn bound_folder(&self) -> Option<&str> {
+        let option = |name: &str| self.driver_opts.0.get(name)?.as_deref();
+        let is_known = |flag: &str| ["bind", "rbind", "rw", "ro"].contains(&flag);
+        let is_bind =
+            option("o").is_some_and(|it| it.contains("bind") && it.split(',').all(is_known));
+        option("device").filter(|_| is_bind && !self.external.external)
+    }
+
+    pub fn is_bound_read_only(&self) -> bool {
+        let flags = self.driver_opts.0.get("o").into_iter().flatten();
+        flags.flat_map(|it| it.split(',')).any(|flag| flag == "ro")
+    }
 }

@@ -8,9 +8,11 @@ use super::{At, External, KeyValues};
 pub struct NetworkModel {
     /// The name in the cluster. The default is `PROJECT_KEY`, or the key if it is external.
     pub name: Option<At<String>>,
-    /// Every network is an overlay. Values other than `overlay`, `bridge` and `default` cause a
-    /// warning.
+    /// Every network is an overlay. Values other than `overlay`, `bridge` and `default` are
+    /// obstacles.
     pub driver: Option<At<String>>,
+    /// `encrypted`, the MTU and the name of the bridge are harmless. Other options are obstacles.
+    pub driver_opts: KeyValues,
     /// With `true`, the network must exist, and is not a part of the project.
     pub external: External,
     /// As `network create --internal`.

@@ -5,6 +5,7 @@ use std::fmt;
 use minicloud_core::limits::HOST_NAME_CHARS_MAX;
 use minicloud_core::spec::Instances;
 use minicloud_core::spec::settings::SettingsChange;
+use minicloud_keys::Obstacle;
 use serde::Deserialize;
 use serde::de::value::{Error as ValueError, StrDeserializer};
 use serde::de::{self, Deserializer, MapAccess, SeqAccess, Visitor};
@@ -13,7 +14,8 @@ use super::{
     At, AttachmentModel, Bytes, Cores, DeployModel, DevelopModel, FileMountModel, KeyValues,
     Milliseconds, Named, PortModel, StringOrList, VolumeKind, VolumeMountModel, Words,
 };
-use crate::place::Warning;
+use crate::keys::KEYS;
+use crate::place::Place;
 
 /// A service needs `image` or `build`.
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -27,6 +29,8 @@ pub struct ServiceModel {
     pub command: Option<At<Words>>,
     /// The configs that the tasks can read.
     pub configs: Vec<At<FileMountModel>>,
+    /// A further name of the service in its networks.
+    pub container_name: Option<At<String>>,
     /// As `--limit-cpu`. `deploy.resources` takes precedence.
     pub cpus: Option<Cores>,
     /// The services that start before this one.
@@ -42,8 +46,8 @@ pub struct ServiceModel {
     pub environment: KeyValues,
     /// Ports of the tasks. They only matter for the labels of Traefik.
     pub expose: StringOrList,
-    /// Fixed addresses for names, as `--host`. An entry without an IP address is ignored with a
-    /// warning.
+    /// Fixed addresses for names, as `--host`. An entry without an IP address, such as `host-gateway`,
+    /// is an obstacle.
     pub extra_hosts: Option<At<ExtraHosts>>,
     /// Replaces tasks that run but do not work.
     pub healthcheck: Option<At<HealthModel>>,
@@ -59,11 +63,15 @@ pub struct ServiceModel {
     pub labels: KeyValues,
     /// `SERVICE[:ALIAS]`: depends on that service, and gives it another name.
     pub links: Vec<At<String>>,
+    /// The older name of `logging.driver`.
+    pub log_driver: Option<At<String>>,
+    /// Whether the nodes store the output of the tasks.
+    pub logging: LoggingModel,
     /// As `--limit-memory`. `deploy.resources` takes precedence.
     pub mem_limit: Option<Bytes>,
     /// As `--reserve-memory`. `deploy.resources` takes precedence.
     pub mem_reservation: Option<Bytes>,
-    /// `none` gives the tasks no network, ports or routes. Other values are ignored with a warning.
+    /// `none` gives the tasks no network, ports or routes. Other values are obstacles.
     pub network_mode: Option<At<String>>,
     /// The networks of the tasks. The default is the network `default`.
     pub networks: Option<BTreeMap<String, At<AttachmentModel>>>,
@@ -83,6 +91,10 @@ pub struct ServiceModel {
     pub secrets: Vec<At<FileMountModel>>,
     /// As `--stop-grace-period`.
     pub stop_grace_period: Option<Milliseconds>,
+    /// A task receives `SIGTERM`. Other signals are obstacles.
+    pub stop_signal: Option<At<String>>,
+    /// Replaces the `USER` of the Dockerfile, which decides the variable `HOME`.
+    pub user: Option<String>,
     /// The volumes, and the folders and files of the machine, that the tasks mount.
     pub volumes: Vec<At<VolumeMountModel>>,
     /// Routes, as `--route`.
@@ -97,18 +109,48 @@ pub struct ServiceModel {
 }
 
 impl ServiceModel {
-    /// The settings that the keys ask for, and warnings about values that have no effect.
-    pub(crate) fn settings(&self) -> (SettingsChange, Vec<Warning>) {
-        let (mut settings, mut warnings) = (SettingsChange::default(), Vec::new());
+    /// Whether it replaces the health check of its image, or turns it off.
+    pub fn has_own_health(&self) -> bool {
+        let check = self.healthcheck.as_ref();
+        check.is_some_and(|it| it.value.disable || it.value.test.is_some())
+    }
 
-        // Files for Docker can have the address `host-gateway`, and must still load.
+    /// The settings that the keys ask for, and the values that are obstacles.
+    pub(crate) fn settings(&self) -> (SettingsChange, Vec<(&Place, Obstacle)>) {
+        let (mut settings, mut refused) = (SettingsChange::default(), Vec::new());
+
         if let Some(At { value: hosts, at }) = &self.extra_hosts {
             for text in &hosts.0 {
                 match text.parse() {
                     Ok(host) => settings.hosts_add.push(host),
-                    Err(error) => warnings.push(Warning::at(at, format!("ignoring {error}"))),
+                    Err(_) => refused.push((
+                        at,
+                        KEYS.refuse("extra_hosts", text, "use NAME:IP, such as db:192.0.2.7"),
+                    )),
                 }
             }
+        }
+
+        if let Some(At { value: driver, at }) =
+            self.logging.driver.as_ref().or(self.log_driver.as_ref())
+        {
+            settings.no_logs = (driver == "none").then_some(true);
+            if !["", "json-file", "local", "none"].contains(&driver.as_str()) {
+                let remedy = "each node stores the output of its tasks, and can send it to a collector for OpenTelemetry";
+                refused.push((
+                    at,
+                    KEYS.refuse("logging", &format!("driver: {driver}"), remedy),
+                ));
+            }
+        }
+        if let Some(At { value: signal, at }) = &self.stop_signal
+            && !["SIGTERM", "TERM", "15"].contains(&signal.to_uppercase().as_str())
+        {
+            let remedy = "a task receives SIGTERM, so let the program handle that";
+            refused.push((
+                at,
+                KEYS.refuse("stop_signal", &format!("stop_signal: {signal}"), remedy),
+            ));
         }
 
         let limit = |size: Option<Bytes>| size.map(|size| size.0).filter(|bytes| *bytes > 0);
@@ -120,8 +162,8 @@ impl ServiceModel {
                     .find_map(|option| option.strip_prefix("size="));
                 let size =
                     size.map(|size| Bytes::deserialize(StrDeserializer::<ValueError>::new(size)));
-                let size = size.transpose().unwrap_or_else(|error| {
-                    warnings.push(Warning::at(at, format!("ignoring {error}")));
+                let size = size.transpose().unwrap_or_else(|_| {
+                    refused.push((at, KEYS.refuse("tmpfs", text, "use a size such as 64m")));
                     None
                 });
                 settings.tmpfs_add.insert(path.to_owned(), limit(size));
@@ -138,8 +180,17 @@ impl ServiceModel {
         settings.idle_timeout_ms = self.minicloud.idle_timeout.map(|timeout| timeout.0);
         settings.instances = self.minicloud.instances;
         settings.automation = crate::automation::change(&self.minicloud).unwrap_or_default();
-        (settings, warnings)
+        (settings, refused)
     }
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default)]
+pub struct LoggingModel {
+    /// With `none`, the output is not stored. `json-file` and `local` store it, and other drivers are obstacles.
+    pub driver: Option<At<String>>,
+    /// They are harmless, because each node limits the size of its logs.
+    pub options: KeyValues,
 }
 
 /// `[a=IP, "b:IP"]` or `{a: IP, b: [IP, IP]}`, as a list of the first form.
@@ -207,6 +258,8 @@ pub struct BuildModel {
     pub context: Option<String>,
     /// The values of `ARG` in a Dockerfile, and environment variables for the build command.
     pub args: KeyValues,
+    /// The tools of a build use the network of your machine, so `none` is an obstacle.
+    pub network: Option<String>,
 }
 
 /// The short form is the path. One file needs no list.
@@ -233,7 +286,7 @@ pub enum FormatValue {
 #[serde(default)]
 pub struct HealthModel {
     /// A command with `curl`, `wget`, `nc` or `redis-cli ping`, which becomes a request of the
-    /// node, or `[NONE]`. Other commands are an error, because a component cannot start programs.
+    /// node, or `[NONE]`. Other commands are an error. Without a test, that of the image applies.
     pub test: Option<At<Test>>,
     /// As `--health-interval`.
     pub interval: Option<Milliseconds>,

@@ -41,10 +41,26 @@ pub fn names(options: &Options, key: &str) -> Vec<String> {
     items(options, key).map(|name| local_name(&name)).collect()
 }
 
-pub fn is_enabled(labels: &Labels) -> bool {
-    labels
+/// Returns `None` without the label `traefik.enable`.
+pub fn is_enabled(labels: &Labels) -> Option<bool> {
+    let found = labels
         .iter()
-        .all(|(key, value)| !key.eq_ignore_ascii_case("traefik.enable") || is_true(value))
+        .find(|(key, _)| key.eq_ignore_ascii_case("traefik.enable"));
+    found.map(|(_, value)| is_true(value))
+}
+
+/// The key of a label in `traefik.keys`. Returns `None` for the label of another tool, and for a middleware, which
+/// matters only to the routers that use it.
+pub fn key_of(label: &str) -> Option<String> {
+    let label = label.to_lowercase();
+    let rest = label.strip_prefix("traefik.")?;
+    let key = match Vec::from_iter(rest.splitn(4, '.'))[..] {
+        ["http", "middlewares", ..] => return None,
+        ["http", kind, _, option] => format!("{kind}.{option}"),
+        [protocol @ ("tcp" | "udp"), kind, ..] => format!("{protocol}.{kind}"),
+        _ => rest.to_owned(),
+    };
+    key.split('[').next().map(str::to_owned)
 }
 
 pub fn is_true(value: &str) -> bool {

@@ -2,7 +2,9 @@
 use std::collections::BTreeSet;
 
 use minicloud_core::spec::HttpRoute;
+use minicloud_keys::Obstacle;
 
+use super::KEYS;
 use super::labels::{Objects, Options, items, names};
 
 /// The maximum number of middlewares of one router, including those of chains.
@@ -31,12 +33,14 @@ const IGNORABLE: &[&str] = &[
 pub struct Middlewares {
     /// Why the router must not work without them.
     pub restriction: Option<String>,
-    /// The names and kinds of those that the router can work without.
-    pub ignored: BTreeSet<(String, String)>,
+    /// The keys of those that do not decide who can reach which path, as `traefik.keys` has them.
+    others: BTreeSet<String>,
+    /// Whether the routes do not strip what Traefik would.
+    strips_otherwise: bool,
     /// Whether one of them redirects to HTTPS, as the nodes do.
     pub redirects: bool,
-    /// The name and the prefixes of each `stripprefix`.
-    strips: Vec<(String, Vec<String>)>,
+    /// The prefixes of each `stripprefix`.
+    strips: Vec<Vec<String>>,
 }
 
 impl Middlewares {
@@ -69,7 +73,7 @@ impl Middlewares {
             waiting.extend(names(options, "chain.middlewares"));
             let prefixes = Vec::from_iter(items(options, "stripprefix.prefixes"));
             if !prefixes.is_empty() {
-                found.strips.push((name.clone(), prefixes));
+                found.strips.push(prefixes);
             }
             for option in options.keys() {
                 found.add(&name, option);
@@ -78,9 +82,26 @@ impl Middlewares {
         found
     }
 
-    /// Lets the routes strip their paths, if that does the same for all requests as the only `stripprefix`.
-    pub fn strip_in(&mut self, routes: &mut [HttpRoute]) {
-        let [(name, prefixes)] = &self.strips[..] else {
+    pub fn obstacles(&self) -> Vec<Obstacle> {
+        let mut obstacles =
+            Vec::from_iter(self.others.iter().filter_map(|key| KEYS.check(key).err()));
+        if self.strips_otherwise {
+            let remedy =
+                "a route strips only its own path or the start of it, so use one such prefix";
+            obstacles.push(KEYS.refuse("middlewares.stripprefix", "stripprefix", remedy));
+        }
+        obstacles
+    }
+
+    /// Lets the routes compress. They also strip their paths, if that does the same for all requests as the only
+    /// `stripprefix`.
+    pub fn apply(&mut self, routes: &mut [HttpRoute]) {
+        for route in routes.iter_mut() {
+            route.rules.compress = self.others.contains("middlewares.compress");
+        }
+
+        self.strips_otherwise = !self.strips.is_empty();
+        let [prefixes] = &self.strips[..] else {
             return;
         };
         let strips = routes.iter().map(|route| strip_of(prefixes, route));
@@ -91,8 +112,7 @@ impl Middlewares {
         for (route, strip) in routes.iter_mut().zip(strips) {
             route.rules.strip = strip.to_owned();
         }
-        self.ignored
-            .remove(&(name.clone(), "stripprefix".to_owned()));
+        self.strips_otherwise = false;
     }
 
     fn add(&mut self, name: &str, option: &str) {
@@ -100,7 +120,9 @@ impl Middlewares {
         if kind == "redirectscheme" {
             self.redirects = true;
         } else if IGNORABLE.contains(&kind) && !guards_headers(option) {
-            self.ignored.insert((name.to_owned(), kind.to_owned()));
+            let is_forwarded = option.starts_with("headers.customrequestheaders.");
+            let key = if is_forwarded { option } else { kind };
+            self.others.insert(format!("middlewares.{key}"));
         } else if kind != "chain" {
             self.restriction = Some(format!(
                 "its middleware '{name}' ({kind}) is not supported and may restrict access"

@@ -47,7 +47,7 @@ impl Router {
             None => routes(&rule.scopes, options, services),
         };
         if let Ok(routes) = &mut routes {
-            middlewares.strip_in(routes);
+            middlewares.apply(routes);
         }
 
         Router {

@@ -8,7 +8,7 @@ const PREFIX: &str = "loadbalancer.sticky";
 #[derive(Default)]
 pub struct Sticky<'a> {
     pub cookie: Option<StickyCookie>,
-    /// The options that have no effect, and the reasons.
+    /// The options that are obstacles, and the reasons.
     pub ignored: Vec<(&'a str, &'static str)>,
 }
 
@@ -44,8 +44,8 @@ fn apply(setting: &str, value: &str, cookie: &mut StickyCookie) -> Result<(), &'
         ("httponly", _) if is_true(value) => cookie.set(setting, "true"),
         ("httponly", _) if is_false(value) => cookie.set(setting, "false"),
         ("name" | "samesite" | "maxage" | "httponly", _) => cookie.set(setting, value),
-        ("secure", _) if is_true(value) => Ok(()),
-        ("secure", _) => Err("the cookie is always secure, because routes use HTTPS"),
+        // The cookie is always secure, and routes use only HTTPS.
+        ("secure", _) => Ok(()),
         ("path" | "domain", _) => Err("the cookie is for all paths of one host"),
         _ => Err("the cookie has no such setting"),
     }

@@ -30,6 +30,7 @@ pub fn declarations(loaded: &Loaded, files: &dyn Files) -> Declarations {
         files,
         budget: Budget::default(),
         warnings: Vec::new(),
+        obstacles: Default::default(),
     };
     let (compose, mut found) = (&loaded.compose, Declarations::default());
 

@@ -4,7 +4,6 @@ use minicloud_core::spec::{EgressChange, EgressRule};
 use super::Context;
 use crate::model::{At, ServiceModel};
 use crate::place::{Error, Result};
-use crate::unsupported::OWN_NETWORK;
 
 impl Context<'_> {
     pub(super) fn egress(&mut self, model: &ServiceModel) -> Result<EgressChange> {
@@ -37,10 +36,6 @@ impl Context<'_> {
             return Ok(());
         };
         if !has_no_network(model) {
-            self.warn(
-                at,
-                format!("'network_mode' is ignored unless it is 'none': {OWN_NETWORK}"),
-            );
             return Ok(());
         }
 

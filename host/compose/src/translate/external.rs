@@ -56,6 +56,7 @@ impl Context<'_> {
             networks: self.attachments(key, model, at)?,
             labels: self.service_labels(key, declared)?,
             needs: dependencies(model),
+            keeps_files: false,
             attach: true,
             restart: RestartPolicy::default(),
             env: Default::default(),

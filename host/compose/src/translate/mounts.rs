@@ -4,7 +4,8 @@ use std::path::PathBuf;
 use minicloud_core::copies::{CopiesChange, CopySettings};
 
 use super::{Context, check_name, undefined};
-use crate::model::{At, ServiceModel, VolumeKind, VolumeMountModel};
+use crate::files::normal;
+use crate::model::{At, ServiceModel, VolumeKind, VolumeModel, VolumeMountModel};
 use crate::place::{Error, Place, Result};
 use crate::project::{MountSource, VolumeMount};
 
@@ -21,21 +22,28 @@ impl Context<'_> {
                     "the volume has no target: set the path in the task, for example 'target: /data'",
                 )
             })?;
+
+            let is_volume = matches!(source, MountSource::Volume(_));
+            let declared = self.declared(mount);
+            let size = declared
+                .and_then(|it| it.minicloud.size)
+                .filter(|_| is_volume);
             mounts.push(VolumeMount {
                 source,
                 target,
-                read_only: mount.read_only,
-                size_bytes: self.size_bytes(mount),
+                read_only: mount.read_only
+                    || !is_volume && declared.is_some_and(VolumeModel::is_bound_read_only),
+                size_bytes: size.map(|size| size.0),
+                subpath: subpath(mount).filter(|_| is_volume).map(str::to_owned),
                 at: at.clone(),
             });
         }
         Ok(mounts)
     }
 
-    fn size_bytes(&self, mount: &VolumeMountModel) -> Option<u64> {
+    fn declared(&self, mount: &VolumeMountModel) -> Option<&VolumeModel> {
         let declared = self.loaded.compose.volumes.get(mount.source.as_deref()?)?;
-        let size = declared.value.minicloud.size.as_ref()?;
-        matches!(mount.kind, VolumeKind::Volume).then_some(size.0)
+        (mount.kind == VolumeKind::Volume).then_some(&declared.value)
     }
 
     /// Returns `None` for a `tmpfs`, which is a setting of the service.
@@ -58,6 +66,14 @@ impl Context<'_> {
                     .get(source)
                     .ok_or_else(|| undefined(key, "volume", source, volumes, at))?;
                 let At { value: model, at } = declared;
+                if let Some(folder) = model.bound_folder() {
+                    let mut path = self.loaded.folder.join(folder);
+                    path.extend(subpath(mount).map(|it| it.trim_start_matches('/')));
+                    return Ok(Some(MountSource::Host {
+                        path: normal(&path),
+                        make: false,
+                    }));
+                }
                 if let Some(copies) = model.minicloud.copies {
                     let checked =
                         CopiesChange::of_copies(copies).applied_to(&CopySettings::default());
@@ -92,4 +108,12 @@ impl Context<'_> {
         let target = target.replace(|c: char| !c.is_ascii_alphanumeric(), "-");
         self.full_name(&format!("{key}-{}", target.trim_matches('-')))
     }
+}
+
+fn subpath(mount: &VolumeMountModel) -> Option<&str> {
+    mount
+        .volume
+        .subpath
+        .as_deref()
+        .filter(|path| !path.is_empty())
 }

@@ -29,7 +29,7 @@ impl Context<'_> {
                 );
             }
         }
-        let routers = Routers::new(&labels)?;
+        let routers = Routers::new(&labels, &self.loaded.traefik)?;
 
         for service in services {
             let model = &declared[&service.key].value;
@@ -39,8 +39,8 @@ impl Context<'_> {
                 let derived = routers.derive(&service.key, &service.labels);
                 service.routes = derived.routes;
                 service.http_port = service.http_port.or_else(|| traefik_port(model, service));
-                for warning in derived.warnings {
-                    self.warn(&service.at, warning.replace(char::is_control, " "));
+                for obstacle in &derived.obstacles {
+                    self.refuse(&service.key, &service.at, obstacle);
                 }
             }
 

@@ -32,17 +32,17 @@ impl Context<'_> {
         check_name(&key.to_lowercase(), "service", at)?;
         check_name(&name, "service", at)?;
 
-        let (_, warnings) = model.settings();
-        self.warnings.extend(warnings);
         crate::automation::change(&model.minicloud)?;
 
-        if let Some(address) = self.loaded.program_keys(key)?.external {
-            return self.external(key, declared, &address);
+        let keys = self.loaded.program_keys(key)?;
+        if let Some(address) = &keys.external {
+            return self.external(key, declared, address);
         }
+        self.find_obstacles(key, model);
 
         let env = self.environment(model, at)?;
         let health = match &model.healthcheck {
-            Some(check) => health(check, &env, &self.budget)?,
+            Some(check) => health(check, &env, &keys.skip, &self.budget)?,
             None => None,
         };
 
@@ -90,6 +90,7 @@ impl Context<'_> {
             request_timeout_ms: model.minicloud.request_timeout.map(|timeout| timeout.0),
             http_port: model.minicloud.http_port,
             needs: dependencies(model),
+            keeps_files: false,
             attach: model.attach != Some(false),
             pull: source::pull(model)?,
         })
@@ -166,17 +167,25 @@ impl Context<'_> {
             return Ok(Vec::new());
         }
 
-        let own_name = key.to_lowercase();
+        let mut own_names = BTreeSet::from([key.to_lowercase()]);
+        if let Some(At { value: name, at }) = model
+            .container_name
+            .as_ref()
+            .filter(|it| !it.value.is_empty())
+        {
+            check_name(&name.to_lowercase(), "alias", at)?;
+            own_names.insert(name.to_lowercase());
+        }
         let Some(networks) = &model.networks else {
             return Ok(vec![NetworkRef {
                 network: self.network_name(key, DEFAULT_NETWORK, at)?,
-                aliases: vec![own_name],
+                aliases: own_names.into_iter().collect(),
             }]);
         };
 
         let mut attachments = Vec::new();
         for (name, attachment) in networks {
-            let mut aliases = BTreeSet::from([own_name.clone()]);
+            let mut aliases = own_names.clone();
             for alias in &attachment.value.aliases {
                 let lowercase = alias.value.to_lowercase();
                 check_name(&lowercase, "alias", &alias.at)?;

@@ -181,7 +181,7 @@ fn details(service: &Service) -> Vec<String> {
     }
     if let Some(health) = &service.health {
         let probe = match &health.probe {
-            Probe::Http { port, path } => format!("http {port:?} {path}"),
+            Probe::Http { port, path, .. } => format!("http {port:?} {path}"),
             Probe::Tcp { port } => format!("tcp {port}"),
         };
         lines.push(format!(

@@ -1,4 +1,6 @@
 //! Health checks of tasks.
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use crate::limits;
@@ -33,6 +35,9 @@ pub enum HealthProbe {
         /// The port. If it is `None`, the check uses the port of the HTTP component.
         #[serde(default)]
         port: Option<u16>,
+        /// Headers by their names in lower case. They replace those of the node, such as `host`.
+        #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+        headers: BTreeMap<String, String>,
     },
     /// Connects to this port. The check succeeds if the task accepts the connection.
     Tcp { port: u16 },

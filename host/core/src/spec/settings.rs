@@ -55,6 +55,15 @@ pub struct TaskSettings {
     /// Whether the task leaves more of a disk free than other tasks do. Previews have this setting.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub spares_disk: bool,
+    /// The folder of a volume that the task sees in place of all of it, by the target of the mount.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub subpaths: BTreeMap<String, String>,
+    /// Whether nodes drop the output of the task.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub no_logs: bool,
+    /// Whether the next task of the same slot, node and template finds the files that this one has written.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub keeps_files: bool,
 }
 
 /// A change to the settings. A node rejects a field that it does not know.
@@ -93,6 +102,15 @@ pub struct SettingsChange {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(value_type = Option<String>))]
     pub beside: Option<TaskId>,
+    /// Folders of volumes, by the target of their mount. The tasks see only these folders.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub subpaths_add: BTreeMap<String, String>,
+    /// Whether nodes drop the output of the tasks.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub no_logs: Option<bool>,
+    /// Whether a task that restarts on the same node keeps its files, as a container of Docker Compose does.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub keeps_files: Option<bool>,
     /// The settings that concern the service as a whole.
     #[serde(skip_serializing_if = "AutomationChange::is_empty")]
     pub automation: AutomationChange,
@@ -137,6 +155,7 @@ impl TaskSettings {
             .tmpfs
             .iter()
             .map(|(path, bytes)| format!("{path}:size={bytes}"));
+        let subpaths = (self.subpaths.iter()).map(|(target, folder)| format!("{folder}:{target}"));
         let idle_timeout = self.idle_timeout().map(|timeout| format!("{timeout:?}"));
         let instances = self.instances.map(|instances| instances.to_string());
         let flag = |is_set: bool| Shown::Text(if is_set { "true" } else { "" }.to_owned());
@@ -157,6 +176,9 @@ impl TaskSettings {
             ),
             ("NoRoutes", flag(self.no_routes)),
             ("SparesDisk", flag(self.spares_disk)),
+            ("Subpaths", Shown::List(subpaths.collect())),
+            ("NoLogs", flag(self.no_logs)),
+            ("KeepsFiles", flag(self.keeps_files)),
         ]
     }
 
@@ -238,6 +260,9 @@ impl SettingsChange {
         settings.workdir = workdir.filter(|folder| !folder.is_empty());
         settings.share_volumes = self.share_volumes.unwrap_or(settings.share_volumes);
         settings.beside = self.beside.or(settings.beside);
+        settings.subpaths.extend(self.subpaths_add);
+        settings.no_logs = self.no_logs.unwrap_or(settings.no_logs);
+        settings.keeps_files = self.keeps_files.unwrap_or(settings.keeps_files);
         Ok(())
     }
 }

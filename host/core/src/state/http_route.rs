@@ -107,7 +107,12 @@ impl ClusterState {
 
     /// `subject` is the start of the message.
     pub fn check_nodes_have_0_5(&self, subject: &str) -> Result<(), Rejection> {
-        let is_old = |version| version < ClusterVersion::V0_5;
+        self.check_nodes_have(ClusterVersion::V0_5, subject)
+    }
+
+    /// For a setting that an older worker would ignore. `subject` is the start of the message.
+    pub fn check_nodes_have(&self, needed: ClusterVersion, subject: &str) -> Result<(), Rejection> {
+        let is_old = |version| version < needed;
         let mut nodes = self.nodes.values();
         let advice = match nodes.find(|node| node.cluster_version().is_some_and(is_old)) {
             Some(node) => format!(
@@ -118,7 +123,7 @@ impl ClusterState {
             None => return Ok(()),
         };
         Err(Rejection::Conflict(format!(
-            "{subject} needs version 0.5 on all nodes{advice}"
+            "{subject} needs version {needed} on all nodes{advice}"
         )))
     }
 

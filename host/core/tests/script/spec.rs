@@ -176,7 +176,11 @@ fn health(text: &str) -> HealthCheck {
     };
     HealthCheck::new(match text.parse() {
         Ok(port) => HealthProbe::Tcp { port },
-        Err(_) => HealthProbe::Http { path, port },
+        Err(_) => HealthProbe::Http {
+            path,
+            port,
+            headers: Default::default(),
+        },
     })
 }
 

@@ -1,4 +1,7 @@
-//! The folders in which the engine keeps the temporary files of tasks. Each is removed after its task.
+//! The folders in which the engine keeps the temporary files of tasks. Each is removed after its task,
+//! unless the task keeps its files: see `lasting`.
+mod lasting;
+
 use std::collections::{HashMap, VecDeque};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -6,11 +9,14 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
 use minicloud_core::id::TaskId;
+use minicloud_core::view::{AssignedTask, NodeView};
 use minicloud_node::disk::remove_tree;
-use minicloud_node::node::data_dir::TASK_TMP;
+use minicloud_node::node::data_dir::{TASK_FILES, TASK_TMP};
 use tokio::runtime::Handle;
 use tokio::sync::OnceCell;
 use tracing::warn;
+
+use lasting::{Lasting, LastingFolders};
 
 pub struct ScratchFolders {
     top: PathBuf,
@@ -21,14 +27,16 @@ pub struct ScratchFolders {
     /// The newest folder of each task.
     current: Kept,
     removals: Removals,
+    lasting: LastingFolders,
 }
 
-/// The folder need not exist. It is removed when this is dropped.
+/// The folder need not exist. It is removed when this is dropped, unless it is a lasting one.
 pub struct Scratch {
     pub folder: PathBuf,
     task: TaskId,
     lists: [Kept; 2],
     removals: Removals,
+    lasting: Option<Arc<Lasting>>,
 }
 
 /// The folders that the next instance of a sleeping task finds again.
@@ -43,18 +51,33 @@ struct Removals(Arc<parking_lot::Mutex<VecDeque<PathBuf>>>);
 
 impl ScratchFolders {
     pub fn new(data_dir: &Path) -> ScratchFolders {
+        let removals = Removals::default();
         ScratchFolders {
             top: data_dir.join(TASK_TMP),
             cleared: OnceCell::new(),
             launches: AtomicU64::new(0),
             kept: Kept::default(),
             current: Kept::default(),
-            removals: Removals::default(),
+            lasting: LastingFolders::open(data_dir.join(TASK_FILES), &removals),
+            removals,
         }
     }
 
+    pub async fn for_assignment(&self, assigned: &AssignedTask) -> Arc<Scratch> {
+        let is_awake_again = self.kept.lock().contains_key(&assigned.id);
+        let lasting = match assigned.template.settings.keeps_files && !is_awake_again {
+            true => Some(self.lasting.take(assigned).await),
+            false => None,
+        };
+        self.for_task(assigned.id, lasting).await
+    }
+
+    pub fn remove_those_of_removed_services(&self, view: &NodeView) {
+        self.lasting.keep_those_of(view);
+    }
+
     /// The first call removes what an earlier process has left. By then, the node has locked its directory.
-    pub async fn for_task(&self, task: TaskId) -> Arc<Scratch> {
+    async fn for_task(&self, task: TaskId, lasting: Option<Arc<Lasting>>) -> Arc<Scratch> {
         let clear = async || {
             let top = self.top.clone();
             tokio::task::spawn_blocking(move || remove(&top)).await.ok();
@@ -65,7 +88,11 @@ impl ScratchFolders {
         kept.and_then(|kept| kept.upgrade()).unwrap_or_else(|| {
             let number = self.launches.fetch_add(1, Ordering::Relaxed);
             let scratch = Arc::new(Scratch {
-                folder: self.top.join(format!("{task}-{number}")),
+                folder: match &lasting {
+                    Some(lasting) => lasting.folder.clone(),
+                    None => self.top.join(format!("{task}-{number}")),
+                },
+                lasting,
                 task,
                 lists: [self.kept.clone(), self.current.clone()],
                 removals: self.removals.clone(),
@@ -109,15 +136,18 @@ impl Drop for Scratch {
             }
         }
 
-        let folder = std::mem::take(&mut self.folder);
-        if let Ok(runtime) = Handle::try_current() {
-            self.removals.push(folder, &runtime);
+        if self.lasting.is_none() {
+            self.removals.push(std::mem::take(&mut self.folder));
         }
     }
 }
 
 impl Removals {
-    fn push(&self, folder: PathBuf, runtime: &Handle) {
+    /// Without a runtime, the process is ending, and the next one removes the folder.
+    fn push(&self, folder: PathBuf) {
+        let Ok(runtime) = Handle::try_current() else {
+            return;
+        };
         let mut queue = self.0.lock();
         queue.push_back(folder);
         if queue.len() == 1 {
@@ -163,7 +193,7 @@ mod tests {
         runtime.block_on(async {
             let mut tasks = Vec::new();
             for task in 0..200 {
-                let scratch = folders.for_task(TaskId(task)).await;
+                let scratch = folders.for_task(TaskId(task), None).await;
                 std::fs::create_dir_all(scratch.folder.join("a/".repeat(10))).unwrap();
                 tasks.push(scratch);
             }

@@ -50,6 +50,31 @@ impl Situation {
         findings
     }
 
+    /// Whether the nodes have reported another number of tasks than run for a service with this name and with ports.
+    pub fn is_outdated_for(&self, name: &str) -> bool {
+        let mut services = self.state.services.values();
+        let Some(service) = services.find(|it| it.spec.name == name && !it.ports.is_empty()) else {
+            return false;
+        };
+
+        let nodes = self.load.nodes.values();
+        let reports = nodes.filter_map(|node| node.report.services.get(&service.id));
+        let reported: usize = reports.map(|report| report.tasks as usize).sum();
+        let tasks = self.state.tasks_of_service(service.id);
+        reported != tasks.filter(|task| task.is_running()).count()
+    }
+
+    pub(super) fn closed_targets(&self, service: &Service) -> Vec<u16> {
+        let tcp = service
+            .ports
+            .iter()
+            .filter(|port| port.protocol == Protocol::Tcp);
+        let targets = BTreeSet::from_iter(tcp.map(|port| port.target)).into_iter();
+        targets
+            .filter(|port| self.closed_port(service, *port).is_some())
+            .collect()
+    }
+
     /// Returns `None` if a task listens on the port, or if that is not known.
     pub(super) fn closed_port(&self, service: &Service, port: u16) -> Option<ClosedPort> {
         // During an update, the old tasks can use another port.

@@ -96,6 +96,7 @@ impl Situation {
         }
 
         let mut explanation = self.explanation("service", name, sentences, findings);
+        explanation.closed_ports = self.closed_targets(service);
         explanation.failed_task = failed
             .filter(|_| !explanation.advice.is_empty())
             .map(|task| task.id);

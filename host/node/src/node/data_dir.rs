@@ -16,6 +16,7 @@
 //! monitoring/           the access log; on managers the graphs of the dashboard
 //! jobs/                 the tasks of jobs that have started
 //! programs/             the binaries of upgrades
+//! task-files/           the files of tasks that keep them when they restart
 //! task-tmp/             the temporary folders of tasks
 //! volumes/              the data of volumes
 //! ```
@@ -46,6 +47,8 @@ pub(super) const LOGS: &str = "logs";
 pub(super) const MANAGERS: &str = "managers.json";
 pub(super) const PID: &str = "minicloud.pid";
 pub(super) const SETTINGS: &str = "settings.json";
+/// The files of tasks that keep them when they restart.
+pub const TASK_FILES: &str = "task-files";
 /// The temporary folders of tasks.
 pub const TASK_TMP: &str = "task-tmp";
 /// The list of the volumes that have had a folder. `minicloud-node-volumes` keeps it beside [`VOLUMES`].
@@ -54,6 +57,7 @@ const USED_VOLUMES: &str = "volumes.used";
 /// Everything that a node creates in its data directory.
 pub fn entries() -> impl Iterator<Item = &'static str> {
     ENTRIES.into_iter().chain([
+        TASK_FILES,
         TASK_TMP,
         USED_VOLUMES,
         crate::worker::program::PROGRAMS,

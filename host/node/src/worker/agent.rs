@@ -161,6 +161,7 @@ impl Agent {
 
         self.tools.switch.set_routes(view.routes.clone());
         (self.on_view)(&view);
+        self.tools.executor.note_view(&view);
 
         let before = std::mem::replace(&mut self.view, Arc::clone(&view));
         if before.index == Index(0) {

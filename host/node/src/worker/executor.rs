@@ -17,7 +17,7 @@ use minicloud_client::types::ImageImports;
 use minicloud_core::id::{FileId, NodeId};
 use minicloud_core::spec::{BucketSpec, Digest, FileKind};
 use minicloud_core::task::{Exit, HostMount, LogStream, TaskUsage};
-use minicloud_core::view::AssignedTask;
+use minicloud_core::view::{AssignedTask, NodeView};
 use minicloud_mount::Recorder;
 use minicloud_net::{PipeReader, TaskNet};
 use tokio::sync::mpsc;
@@ -79,6 +79,9 @@ pub trait Executor: Send + Sync + 'static {
             "this executor starts tasks only with 'launch'",
         ))
     }
+
+    /// Called with each new view. The executor may drop what it keeps for services that have been removed.
+    fn note_view(&self, _: &NodeView) {}
 
     /// Returns how many tasks this process has room for. 0 means that this is unknown.
     fn tasks_max(&self) -> u32 {

@@ -311,6 +311,7 @@ fn template() -> TaskTemplate {
             probe: HealthProbe::Http {
                 path: "/up".into(),
                 port: Some(81),
+                headers: Default::default(),
             },
             interval_ms: 1_001,
             timeout_ms: 1_002,

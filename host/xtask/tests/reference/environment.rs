@@ -263,8 +263,12 @@ const TOPICS: &[Topic] = &[
                 "The server that `pg_isready` of the [shell](../run/commands.md#the-shell) asks.",
             ),
             (
-                "REDIS_PASSWORD VALKEY_PASSWORD",
-                "The password of the bundled server if it replaces an image of Bitnami.",
+                "REDIS_ARGS REDIS_AOF_ENABLED REDIS_EXTRA_FLAGS REDIS_PASSWORD REDIS_PORT_NUMBER REDIS_REPLICATION_MODE ALLOW_EMPTY_PASSWORD",
+                "The settings of an image that the [bundled Redis server](../run/redis.md#other-images) replaces.",
+            ),
+            (
+                "MINICLOUD_SKIP",
+                "The [obstacles](../start/existing-project.md#obstacles) that the programs of a task accept, such as `gunicorn:certfile`, with commas between them. `skip` sets it.",
             ),
             (
                 "DEBUG",

@@ -18,7 +18,6 @@ pub struct Bundled {
     modules: BTreeMap<String, String>,
     problems: BTreeMap<String, String>,
     programs: Vec<Program>,
-    is_server: bool,
     /// The files of the project that the image has. These paths are relative to the project.
     files: BTreeSet<String>,
     /// Those of its files and folders that only commands need.
@@ -112,13 +111,9 @@ impl Bundled {
         process.programs.insert("node".to_owned());
         process.package = Some(package);
 
-        let web = if self.is_server {
-            Web::Preferred
-        } else {
-            Web::Required
-        };
-        let process =
-            procfile::choose_command(plan, process, web, |name| self.files.contains(name))?;
+        let process = procfile::choose_command(plan, process, Web::Command, |name| {
+            self.files.contains(name)
+        })?;
         if has_steps && process.args(start.entrypoint.as_deref(), &start.args) == main {
             plan.findings.note(note);
         }

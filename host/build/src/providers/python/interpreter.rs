@@ -53,10 +53,6 @@ impl Report {
             .collect()
     }
 
-    pub fn has_obstacles(&self) -> bool {
-        !self.obstacles.is_empty()
-    }
-
     pub fn add_to(&self, findings: &mut Findings) {
         for Obstacle { subject, text } in &self.obstacles {
             let is_package =

@@ -54,7 +54,19 @@ impl Check {
             !project.services.is_empty(),
             "no service was checked: name one, or enable its profile with --profile"
         );
-        say!("Nothing stands in the way of project {}", project.name);
+        let unchecked = survey.unchecked();
+        if unchecked.is_empty() {
+            say!("Nothing stands in the way of project {}", project.name);
+            return Ok(());
+        }
+
+        say!(
+            "The check has found no obstacle in project {}, but has not checked:",
+            project.name
+        );
+        for line in unchecked {
+            say!("  {line}");
+        }
         Ok(())
     }
 }

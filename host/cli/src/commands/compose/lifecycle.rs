@@ -5,6 +5,7 @@ use futures::future::try_join_all;
 use minicloud_client::Client;
 use minicloud_client::types::{Mode, ServiceSummary, UpdateService};
 use minicloud_compose::Condition;
+use minicloud_core::spec::ServiceMode;
 
 use super::labels::{self, STOPPED};
 use super::node::ProjectNode;
@@ -115,6 +116,25 @@ async fn stop_one(client: &Client, service: &ServiceSummary) -> anyhow::Result<(
     Ok(())
 }
 
+/// Ends the tasks of a service, and starts new ones. These find the files of the old ones, if the service keeps them.
+pub async fn start_again(client: &Client, name: &str) -> anyhow::Result<()> {
+    let spec = client.service(name).await?.spec;
+    let replicas = match spec.mode {
+        ServiceMode::Replicated { replicas } if spec.task.settings.keeps_files => replicas,
+        _ => return declare::restart(client, name).await,
+    };
+
+    // A forced update would replace the tasks, as `--force-recreate` does.
+    let scaled = |replicas| UpdateService {
+        replicas: Some(replicas),
+        ..UpdateService::default()
+    };
+    client.update_service(name, &scaled(0)).await?;
+    wait_until_stopped(client, name).await?;
+    client.update_service(name, &scaled(replicas)).await?;
+    Ok(())
+}
+
 /// Waits until no task of the service is running.
 async fn wait_until_stopped(client: &Client, name: &str) -> anyhow::Result<()> {
     // The node ends a watch when it will not start any more tasks, even if some are still stopping.
@@ -149,10 +169,12 @@ async fn start_one(client: &Client, service: &ServiceSummary) -> anyhow::Result<
     };
 
     let update = match service.labels.get(STOPPED).map(String::as_str) {
-        None => UpdateService {
-            force: service.replicas_running < service.replicas_desired,
-            ..UpdateService::default()
-        },
+        None => {
+            if service.replicas_running < service.replicas_desired {
+                start_again(client, &service.name).await?;
+            }
+            UpdateService::default()
+        }
         Some(GLOBAL) => UpdateService {
             mode: Some(Mode::Global),
             ..restart
@@ -180,7 +202,7 @@ async fn restart(client: &Client, project: &str, keys: &[String]) -> anyhow::Res
         .partition(|service| service.labels.contains_key(STOPPED));
 
     let restart_one = async |service: &ServiceSummary| {
-        declare::restart(client, &service.name).await?;
+        start_again(client, &service.name).await?;
         wait::service(client, &service.name, Condition::Started).await?;
         eprintln!("Service {}  restarted", labels::key(service));
         anyhow::Ok(())

@@ -216,7 +216,7 @@ impl Up {
         let waits = project
             .services
             .iter()
-            .map(|service| wait::serving(client, &service.name));
+            .map(|service| wait::serving(client, service));
         let results = follow.while_waiting(join_all(waits)).await?;
 
         if self.services.is_empty() && results.iter().all(Result::is_ok) {
@@ -266,8 +266,10 @@ impl Up {
         let is_unchanged = declared.outcome == Outcome::Unchanged;
         let restart =
             is_unchanged && (self.force_recreate || has_ended(client, &service.name).await?);
-        if restart {
+        if restart && self.force_recreate {
             declare::restart(client, &service.name).await?;
+        } else if restart {
+            lifecycle::start_again(client, &service.name).await?;
         }
 
         let action = match declared.outcome {

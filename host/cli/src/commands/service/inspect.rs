@@ -284,11 +284,17 @@ fn update_text(update: &UpdateProgress) -> String {
 
 fn health(check: &HealthCheck) -> String {
     let probe = match &check.probe {
-        HealthProbe::Http { path, port: None } => format!("GET {path}"),
         HealthProbe::Http {
             path,
-            port: Some(port),
-        } => format!("GET :{port}{path}"),
+            port,
+            headers,
+        } => {
+            let port = port.map(|port| format!(":{port}")).unwrap_or_default();
+            let headers = headers
+                .iter()
+                .map(|(name, value)| format!(", {name}: {value}"));
+            format!("GET {port}{path}{}", String::from_iter(headers))
+        }
         HealthProbe::Tcp { port } => format!("connect to port {port}"),
     };
 

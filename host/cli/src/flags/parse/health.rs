@@ -10,6 +10,7 @@ pub fn health_http(text: &str) -> Result<HealthProbe, String> {
         return Ok(HealthProbe::Http {
             path: text.to_owned(),
             port: None,
+            headers: Default::default(),
         });
     }
 
@@ -18,6 +19,7 @@ pub fn health_http(text: &str) -> Result<HealthProbe, String> {
     Ok(HealthProbe::Http {
         path: format!("/{path}"),
         port: Some(port_number(port)?),
+        headers: Default::default(),
     })
 }
 
@@ -31,14 +33,16 @@ mod tests {
             health_http("/a?b=c"),
             Ok(HealthProbe::Http {
                 path: "/a?b=c".into(),
-                port: None
+                port: None,
+                headers: Default::default(),
             })
         );
         assert_eq!(
             health_http(":81/a/b"),
             Ok(HealthProbe::Http {
                 path: "/a/b".into(),
-                port: Some(81)
+                port: Some(81),
+                headers: Default::default(),
             })
         );
         for invalid in ["healthz", ":81", ":0/a", ":x/a", "http://localhost/a", ""] {

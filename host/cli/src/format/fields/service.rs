@@ -214,7 +214,7 @@ fn container_spec(task: &TaskTemplate) -> Record {
 
 fn health_check(check: &HealthCheck, task: &TaskTemplate) -> Record {
     let test = match &check.probe {
-        HealthProbe::Http { path, port } => {
+        HealthProbe::Http { path, port, .. } => {
             let port = port.unwrap_or(task.http_port);
             ["HTTP".to_owned(), format!(":{port}{path}")]
         }

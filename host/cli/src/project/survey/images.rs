@@ -2,7 +2,7 @@
 use std::collections::BTreeSet;
 
 use minicloud_build::{Findings, Proxy};
-use minicloud_compose::{MountSource, Service, Source};
+use minicloud_compose::{Loaded, MountSource, Service, Source};
 use minicloud_core::external::usual_port;
 use minicloud_node_base::text_file;
 
@@ -34,28 +34,34 @@ const PUBLIC_REGISTRIES: [&str; 4] = [
     "quay.io/",
 ];
 
-/// `known` has the images of the cluster. Returns whether the image is certainly a single program.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Kind {
+    /// It is certainly a single program.
+    Single,
+    /// The bundled Redis server takes its place.
+    Redis,
+    Other,
+}
+
+/// `services` are all of the project, and `known` has the images of the cluster.
 pub fn examine(
-    service: &mut Service,
-    dependents: &[String],
+    service: &Service,
+    services: &[Service],
+    loaded: &Loaded,
     known: Option<&BTreeSet<String>>,
     findings: &mut Findings,
-) -> bool {
-    let Source::Image(image) = service.source.clone() else {
-        return false;
+) -> Kind {
+    let Source::Image(image) = &service.source else {
+        return Kind::Other;
     };
     let is_same =
         |name: &str| name.trim_end_matches(":latest") == image.trim_end_matches(":latest");
-    if is_file(&image) || minicloud_bundled::IMAGES.iter().any(|it| is_same(it.name)) {
-        return true;
-    }
-    let is_public =
-        !has_registry(&image) || PUBLIC_REGISTRIES.iter().any(|it| image.starts_with(it));
-    if !is_public
-        || image.starts_with("sha256:")
-        || known.is_some_and(|all| all.iter().any(|it| is_same(it)))
-    {
-        return false;
+    if is_same("redis") {
+        return Kind::Redis;
+    } else if is_file(image) || minicloud_bundled::IMAGES.iter().any(|it| is_same(it.name)) {
+        return Kind::Single;
+    } else if known.is_some_and(|all| all.iter().any(|it| is_same(it))) {
+        return Kind::Other;
     }
 
     let (key, path) = (
@@ -63,64 +69,67 @@ pub fn examine(
         image.split([':', '@']).next().unwrap_or_default(),
     );
     let name = path.rsplit('/').next().unwrap_or_default();
+    let edit = |services: String| edit(loaded, &services);
     let external = |port| {
-        format!(
-            "write compose.override.yml with 'services: {{{key}: {{x-minicloud: {{external: \"HOST:{port}\"}}}}}}'"
-        )
+        edit(format!(
+            "{key}: {{x-minicloud: {{external: \"HOST:{port}\"}}}}"
+        ))
     };
-    let others = dependents
+    let dependents = services
         .iter()
-        .map(|other| format!(", {other}: {{depends_on: {{{key}: !reset null}}}}"));
-    let without = format!(
-        "'services: {{{key}: !reset null{}}}'",
-        String::from_iter(others)
-    );
+        .filter(|other| other.needs.iter().any(|it| it.key == *key));
+    let others =
+        dependents.map(|it| format!(", {}: {{depends_on: {{{key}: !reset null}}}}", it.key));
+    let without = format!("{key}: !reset null{}", String::from_iter(others));
 
-    if REDIS.contains(&name) {
+    let is_public =
+        !has_registry(image) || PUBLIC_REGISTRIES.iter().any(|it| image.starts_with(it));
+    if !is_public || image.starts_with("sha256:") {
+        findings.unchecked.push(format!(
+            "the image {image}, which can run only if it is WebAssembly; in place of a container image, give the service 'build'"
+        ));
+    } else if REDIS.contains(&name) {
         findings.note(format!(
             "the bundled Redis server replaces {image}. It lacks Lua, streams and modules, which Celery, RQ, Dramatiq, BullMQ and \
              Django Channels need; for a server of your own, {}",
             external(6379)
         ));
-        use_bundled_redis(service, &image);
-        return true;
+        return Kind::Redis;
     } else if PROXIES.contains(&name) {
         findings.obstacle(format!(
-            "{image} cannot run: {}. To remove the service, write compose.override.yml with {without}",
-            advice_for_proxy(service, name)
+            "{image} cannot run: {}. To remove the service, {}",
+            advice_for_proxy(service, name),
+            edit(without)
         ));
     } else if let Some(port) = usual_port(name) {
         findings.obstacle(format!(
             "{image} cannot run in WebAssembly: run that server outside the cluster, and {}",
             external(port)
         ));
-    } else if known.is_none() && minicloud_bundled::require_image(&image).is_ok() {
+    } else if known.is_none() && minicloud_bundled::require_image(image).is_ok() {
         findings.obstacle(format!(
-            "{image} must be an image of the cluster, because a container image cannot run: if you have its source code, write compose.override.yml with 'services: {{{key}: {{build: FOLDER}}}}'; \
-             for a server outside the cluster, use '{{x-minicloud: {{external: \"HOST:PORT\"}}}}' there, and to remove the service, {without}"
+            "{image} must be an image of the cluster, because a container image cannot run: if you have its source code, {}; \
+             for a server outside the cluster, use '{{x-minicloud: {{external: \"HOST:PORT\"}}}}' there, and to remove the service, 'services: {{{without}}}'",
+            edit(format!("{key}: {{build: FOLDER}}"))
         ));
     }
-    false
+    Kind::Other
 }
 
-fn use_bundled_redis(service: &mut Service, image: &str) {
-    service.source = Source::Image("redis".to_owned());
-    if service
-        .args
-        .first()
-        .is_some_and(|program| program.ends_with("-server"))
-    {
-        service.args.remove(0);
-    }
-
-    // Only Bitnami's images take the password from a variable.
-    let password = ["REDIS_PASSWORD", "VALKEY_PASSWORD"]
-        .iter()
-        .find_map(|name| service.env.get(*name));
-    if let Some(password) = password.filter(|it| !it.is_empty() && image.contains("bitnami")) {
-        service
-            .args
-            .extend(["--requirepass".to_owned(), password.clone()]);
+/// Says how to override services, in a file that this command reads.
+fn edit(loaded: &Loaded, services: &str) -> String {
+    const OVERRIDE: &str = "compose.override.yml";
+    let text = format!("'services: {{{services}}}'");
+    let is_usual = |file: &str| file.trim_start_matches("docker-").starts_with("compose.y");
+    match &loaded.files[..] {
+        [only] if is_usual(only) && !loaded.folder.join(OVERRIDE).exists() => {
+            format!("write {OVERRIDE} with {text}")
+        }
+        [only] => format!("write another file with {text}, and pass both with '-f {only} -f FILE'"),
+        files => format!(
+            "add {text} to the override file {}",
+            files.last().map_or(OVERRIDE, String::as_str)
+        ),
     }
 }
 

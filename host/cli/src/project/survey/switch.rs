@@ -1,31 +1,11 @@
-//! Stops a change in which a running service would begin or cease to follow its Dockerfile, or lose its command.
+//! Stops a change in which a running service would begin or cease to follow its Dockerfile.
 //!
 //! Its folder, command and port would change although nobody has asked for that, for example after an upgrade.
-use minicloud_build::Plan;
 use minicloud_client::Client;
-use minicloud_compose::{DOCKERFILE_LABEL, Loaded, Project, Service};
+use minicloud_compose::{DOCKERFILE_LABEL, Loaded, Project};
 use minicloud_core::image_sections::FILES_FOLDER;
 
 use super::Survey;
-
-/// The label of a service whose command runs. Version 0.4 stored a command too, but only passed it as arguments.
-const COMMAND_LABEL: &str = "minicloud.command";
-
-/// Removes a command that the plan ignores, and labels a service whose command runs.
-pub fn fit_command(loaded: &mut Loaded, service: &mut Service, plan: &Plan) -> anyhow::Result<()> {
-    let has_command =
-        !service.args.is_empty() || loaded.program_keys(&service.key)?.entrypoint.is_some();
-    if plan.ignores_command() {
-        service.args.clear();
-        loaded.remove_key(&service.key, "command");
-        loaded.remove_key(&service.key, "entrypoint");
-    } else if has_command && plan.has_programs() {
-        service
-            .labels
-            .insert(COMMAND_LABEL.to_owned(), "runs".to_owned());
-    }
-    Ok(())
-}
 
 pub async fn check(
     client: &Client,
@@ -44,11 +24,6 @@ pub async fn check(
             continue;
         };
         let findings = survey.findings.entry(service.key.clone()).or_default();
-        if plan.ignores_command() && old.labels.contains_key(COMMAND_LABEL) {
-            findings.obstacle(
-                "it runs its command, and would now run without it: remove what is in the way, or remove 'command' and 'entrypoint'",
-            );
-        }
         if loaded
             .program_keys(&service.key)?
             .follows_dockerfile
@@ -76,7 +51,7 @@ pub async fn check(
                 )
             }
             (Some(file), None) => format!(
-                "it follows {file}, and would now run without it: remove what is in the way, or set 'dockerfile: false' in x-minicloud"
+                "it follows {file}, and would now run without it: restore that file, or set 'dockerfile: false' in x-minicloud"
             ),
             _ => continue,
         };

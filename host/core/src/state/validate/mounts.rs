@@ -26,6 +26,9 @@ pub(super) fn mounts(template: &TaskTemplate, version: ClusterVersion) -> Checke
         Setting::Mounts.of_entry(index, target(&mount.target, &mut targets))?;
     }
 
+    for (target, folder) in &template.settings.subpaths {
+        subpath(template, target, folder)?;
+    }
     for (path, bytes) in tmpfs {
         target(path, &mut targets)?;
         if *bytes < limits::VOLUME_SIZE_MIN_BYTES {
@@ -33,6 +36,27 @@ pub(super) fn mounts(template: &TaskTemplate, version: ClusterVersion) -> Checke
                 "the size of the tmpfs at '{path}' is too small: use at least 1m"
             ));
         }
+    }
+    Ok(())
+}
+
+fn subpath(template: &TaskTemplate, target: &str, folder: &str) -> Checked {
+    let is_its_volume = |mount: &Mount| mount.target == target && mount.volume().is_some();
+    if !template.mounts.iter().any(is_its_volume) {
+        return invalid(format!(
+            "no volume is mounted at '{target:.100}': remove its subpath"
+        ));
+    }
+
+    let leaves_volume = folder.starts_with('/') || folder.split('/').any(|part| part == "..");
+    if leaves_volume
+        || folder.is_empty()
+        || folder.contains('\0')
+        || folder.len() > limits::BIND_SOURCE_BYTES_MAX
+    {
+        return invalid(format!(
+            "invalid subpath '{folder:.100}': use a relative path without '..', such as public"
+        ));
     }
     Ok(())
 }

@@ -1,6 +1,8 @@
 //! Checks the template of tasks: the image, arguments, environment, health check and limits.
 //!
 //! `service` calls it. `mounts` checks the mounts, secrets and configs.
+use std::collections::BTreeMap;
+
 use crate::limits;
 use crate::spec::{HealthCheck, HealthProbe, TaskTemplate};
 use crate::version::ClusterVersion;
@@ -136,6 +138,16 @@ fn buckets(template: &TaskTemplate) -> Checked {
     Ok(())
 }
 
+fn are_headers(headers: &BTreeMap<String, String>) -> bool {
+    let is_name = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || "-_.".contains(c);
+    let is_header = |(name, value): (&String, &String)| {
+        let is_value = value.chars().all(|c| c == ' ' || c.is_ascii_graphic());
+        !name.is_empty() && name.chars().all(is_name) && is_value
+    };
+    let sizes = headers.iter().map(|(name, value)| name.len() + value.len());
+    sizes.sum::<usize>() <= limits::HEALTH_PATH_BYTES_MAX && headers.iter().all(is_header)
+}
+
 fn health(check: &HealthCheck) -> Checked {
     match &check.probe {
         HealthProbe::Http { path, .. }
@@ -150,6 +162,12 @@ fn health(check: &HealthCheck) -> Checked {
         HealthProbe::Http { path, .. } if path.len() > limits::HEALTH_PATH_BYTES_MAX => {
             return invalid(format!(
                 "the path of the health check is too long: the maximum is {} bytes",
+                limits::HEALTH_PATH_BYTES_MAX
+            ));
+        }
+        HealthProbe::Http { headers, .. } if !are_headers(headers) => {
+            return invalid(format!(
+                "invalid headers of the health check: use names in lower case, values in ASCII, and at most {} bytes",
                 limits::HEALTH_PATH_BYTES_MAX
             ));
         }

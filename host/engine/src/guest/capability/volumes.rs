@@ -3,8 +3,11 @@
 //!
 //! wasmtime-wasi resolves every path inside a folder, so neither `..` nor a symbolic link leads out
 //! of it. It cannot mount single files: those are part of the task's tree of files (see `files`).
+use std::os::fd::{AsRawFd, OwnedFd};
 use std::sync::Arc;
 
+use rustix::fs::{Mode, OFlags, open, openat};
+use rustix::io::Errno;
 use wasmtime_wasi::{FsPerms, WasiCtxBuilder};
 
 use super::files::{HostFile, path_segments};
@@ -50,7 +53,11 @@ impl Mounts {
 }
 
 /// Gives the task access to its folders.
-pub fn mount(builder: &mut WasiCtxBuilder, folders: &[HostMount]) -> Result<(), EngineError> {
+pub fn mount(
+    builder: &mut WasiCtxBuilder,
+    folders: &[HostMount],
+    spec: &RunSpec,
+) -> Result<(), EngineError> {
     // `files/wasi.rs` says why.
     builder.allow_blocking_current_thread(true);
 
@@ -60,11 +67,36 @@ pub fn mount(builder: &mut WasiCtxBuilder, folders: &[HostMount]) -> Result<(), 
         } else {
             FsPerms::ReadWrite
         };
+
+        // The library takes only a path. That of a descriptor cannot lead elsewhere in the meantime.
+        let subpath = spec.settings.subpaths.get(&mount.guest);
+        let inner = subpath.map(|path| open_subpath(mount, path)).transpose()?;
+        let path = match &inner {
+            Some(folder) => format!("/proc/self/fd/{}", folder.as_raw_fd()).into(),
+            None => mount.host.clone(),
+        };
         builder
-            .preopened_dir(&mount.host, &mount.guest, permissions)
+            .preopened_dir(path, &mount.guest, permissions)
             .map_err(|error| mount_error(mount, format!("{error:#}")))?;
     }
     Ok(())
+}
+
+/// Follows no link, because another task can put one into the volume.
+fn open_subpath(mount: &HostMount, subpath: &str) -> Result<OwnedFd, EngineError> {
+    let failed = |error: Errno| {
+        let reason = format!(
+            "cannot open its subpath '{subpath}': {error}; create this folder in the volume"
+        );
+        mount_error(mount, reason)
+    };
+    let flags = OFlags::RDONLY | OFlags::DIRECTORY | OFlags::CLOEXEC;
+
+    let mut folder = open(&mount.host, flags, Mode::empty()).map_err(failed)?;
+    for name in path_segments(subpath) {
+        folder = openat(&folder, name, flags | OFlags::NOFOLLOW, Mode::empty()).map_err(failed)?;
+    }
+    Ok(folder)
 }
 
 /// A missing path counts as a folder. Mounting it then fails.

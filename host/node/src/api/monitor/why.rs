@@ -1,5 +1,6 @@
 //! `minicloud why` and `minicloud forecast`.
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use axum::Json;
 use minicloud_client::types::{Explanation, Forecast, ForecastQuery, Problem, WhyQuery};
@@ -46,8 +47,12 @@ pub async fn why(
             "the name is empty: name a service, task, node, volume or route",
         ));
     }
-    let situation =
-        situation::current(&api.monitoring.monitor, &api.cluster()?, LOAD_AGE_MAX).await;
+    let (monitor, cluster) = (&api.monitoring.monitor, api.cluster()?);
+    let mut situation = situation::current(monitor, &cluster, LOAD_AGE_MAX).await;
+    // `compose up` asks for the ports of a task right after its start.
+    if situation.is_outdated_for(&query.name) {
+        situation = situation::current(monitor, &cluster, Duration::ZERO).await;
+    }
     let state = situation.state.clone();
     let mut explanations = calculate(move || situation.explain(&query.name)).await?;
 

@@ -351,7 +351,10 @@ impl Driver {
         let task = self.launch(assigned);
 
         let streams = Streams {
-            log: self.tools.logs.open(assigned.id),
+            log: match assigned.template.settings.no_logs {
+                true => Arc::new(|_, _| ()),
+                false => self.tools.logs.open(assigned.id),
+            },
             console: self.console.take(),
         };
         let tools = Arc::clone(&self.tools);

@@ -2,6 +2,7 @@
 //! client.
 //!
 //! `machine` decides when to check, and what follows from the result.
+use std::collections::BTreeMap;
 use std::error::Error;
 use std::fmt::Display;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -9,8 +10,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use http_body_util::{BodyExt, Empty};
+use hyper::Request;
 use hyper::client::conn::http1;
-use hyper::{Request, header};
 use hyper_util::rt::TokioIo;
 use minicloud_core::id::TaskId;
 use minicloud_core::spec::HealthProbe;
@@ -51,6 +52,7 @@ pub(super) struct Check {
     port: u16,
     /// `None` if an accepted connection is sufficient.
     path: Option<String>,
+    headers: BTreeMap<String, String>,
     timeout: Duration,
 }
 
@@ -59,17 +61,23 @@ impl Check {
     pub(super) fn of(assigned: &AssignedTask) -> Option<Check> {
         let health = assigned.template.health.as_ref()?;
 
-        let (port, path) = match &health.probe {
-            HealthProbe::Http { path, port } => (
+        let (port, path, headers) = match health.probe.clone() {
+            HealthProbe::Http {
+                path,
+                port,
+                headers,
+            } => (
                 port.unwrap_or(assigned.template.http_port),
-                Some(path.clone()),
+                Some(path),
+                headers,
             ),
-            HealthProbe::Tcp { port } => (*port, None),
+            HealthProbe::Tcp { port } => (port, None, BTreeMap::new()),
         };
 
         Some(Check {
             port,
             path,
+            headers,
             timeout: Duration::from_millis(health.timeout_ms),
         })
     }
@@ -81,16 +89,29 @@ async fn answer(switch: &Switch, task: TaskId, check: &Check) -> Result<(), Stri
         .await;
     let connection = connected.map_err(|error| format!("port {}: {error}", check.port))?;
     match &check.path {
-        Some(path) => get(connection, check.port, path).await,
+        Some(path) => get(connection, check.port, path, &check.headers).await,
         None => Ok(()),
     }
 }
 
-async fn get(connection: Connection, port: u16, path: &str) -> Result<(), String> {
+async fn get(
+    connection: Connection,
+    port: u16,
+    path: &str,
+    headers: &BTreeMap<String, String>,
+) -> Result<(), String> {
     let problem = |error: &dyn Display| format!("GET :{port}{path}: {error}");
-    let request = Request::get(path)
-        .header(header::HOST, "localhost")
-        .header(header::USER_AGENT, "minicloud-health")
+    let mut all = BTreeMap::from([("host", "localhost"), ("user-agent", "minicloud-health")]);
+    all.extend(
+        headers
+            .iter()
+            .map(|(name, value)| (name.as_str(), value.as_str())),
+    );
+    let mut request = Request::get(path);
+    for (name, value) in all {
+        request = request.header(name, value);
+    }
+    let request = request
         .body(Empty::<Bytes>::new())
         .map_err(|error| problem(&error))?;
 
@@ -149,7 +170,8 @@ mod tests {
             far.shutdown().await.is_ok()
         };
 
-        tokio::join!(get(near, 80, "/up"), serving)
+        let headers = BTreeMap::new();
+        tokio::join!(get(near, 80, "/up", &headers), serving)
     }
 
     #[tokio::test]

@@ -341,6 +341,7 @@ fn checked(desired: TaskState, version: u64, start_period_ms: u64) -> Event {
     let probe = HealthProbe::Http {
         path: "/".into(),
         port: None,
+        headers: Default::default(),
     };
 
     template.health = Some(HealthCheck {

@@ -23,7 +23,7 @@ impl TaskContext {
             None => self.add_task(&mut builder),
         }
 
-        volumes::mount(&mut builder, &self.folders)?;
+        volumes::mount(&mut builder, &self.folders, &self.spec)?;
         Ok(builder.build())
     }
 

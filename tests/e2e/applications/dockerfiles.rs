@@ -1,0 +1,47 @@
+//! A service follows its Dockerfile: its user, its env files and its health check.
+use super::Shop;
+use crate::routes::site::{Site, assert_contains};
+
+const DOCKERFILE: &str = r#"FROM node:22
+WORKDIR /app
+COPY . .
+USER node
+HEALTHCHECK CMD curl -f -H "Host: shop.example" http://localhost:3000/
+CMD ["node", "server.js"]
+"#;
+const SERVER: &str = r#"const fs = require("fs"), orders = require("os").homedir() + "/.shop/orders";
+require("http").createServer((request, response) => {
+  response.statusCode = request.url !== "/" || request.headers.host === "shop.example" ? 200 : 400;
+  if (request.url === "/order") fs.appendFileSync(orders, "x");
+  response.end(request.url === "/" ? "" : fs.readFileSync(request.url === "/env" ? ".env" : orders));
+}).listen(3000);
+"#;
+
+#[test]
+fn a_service_has_the_home_the_env_file_and_the_health_check_of_its_dockerfile() {
+    let Some(site) = Site::start(1) else { return };
+    let shop = Shop::empty(site);
+    let node = &shop.site.cluster.nodes[0];
+    shop.write("Dockerfile", DOCKERFILE);
+    shop.write("server.js", SERVER);
+    shop.write(".env", "KEY=the-key-of-production\n");
+    shop.write(
+        "compose.yml",
+        "services: {web: {build: ., ports: ['8000:3000'], volumes: ['data:/home/node/.shop'], healthcheck: {interval: 1s}}}\n\
+         volumes: {data: }",
+    );
+
+    assert_contains(&shop.refused("build -t app ."), "'dockerfile:.env'");
+    shop.ok("compose up -d");
+    assert_eq!(
+        node.http(8000, "/env").unwrap().1,
+        "KEY=the-key-of-production\n"
+    );
+    assert_contains(&shop.refused("run --rm shop-web cat .env"), "No such file");
+    node.http(8000, "/order");
+
+    shop.write(".env", "KEY=another-key\n");
+    shop.ok("compose up -d");
+    assert_eq!(node.http(8000, "/env").unwrap().1, "KEY=another-key\n");
+    assert_eq!(node.http(8000, "/order").unwrap().1, "xx");
+}
