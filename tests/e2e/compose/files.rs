@@ -102,7 +102,7 @@ fn a_service_waits_until_its_dependency_is_healthy() {
 }
 
 #[test]
-fn a_key_that_is_ignored_causes_one_warning() {
+fn a_harmless_key_causes_no_warning() {
     let (cluster, file) = project(
         "services:
   a:
@@ -119,19 +119,6 @@ fn a_key_that_is_ignored_causes_one_warning() {
     let started = node.cli(&up_command(node, &file, "-d"));
     let report = String::from_utf8_lossy(&started.stderr);
     assert!(started.status.success(), "{report}");
-    let warnings: Vec<&str> = report
-        .lines()
-        .filter(|line| line.starts_with("warning"))
-        .collect();
-    assert_eq!(warnings.len(), 2, "{report}");
-    assert!(
-        warnings[0].contains("compose.yml:4: 'privileged' is ignored")
-            && warnings[0].contains("1 more place"),
-        "{report}"
-    );
-    assert!(
-        warnings[1].contains("compose.yml:5: 'tty' is ignored: a task has no terminal"),
-        "{report}"
-    );
+    assert!(!report.contains("warning"), "{report}");
     compose(node, "down");
 }

@@ -46,8 +46,9 @@ pub struct Explanation {
     pub advice: Vec<String>,
     /// The task whose log probably shows the cause. Absent if the caller may not read it.
     pub failed_task: Option<TaskId>,
-    /// The targets of the published TCP ports of a service on which none of its tasks listens.
-    pub closed_ports: Vec<u16>,
+    /// The targets of the published TCP ports of a service on which none of its tasks listens. Absent while that is
+    /// not known, as during an update.
+    pub closed_ports: Option<Vec<u16>>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, IntoParams)]

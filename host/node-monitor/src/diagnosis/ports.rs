@@ -1,6 +1,7 @@
 //! Compares the ports to which routes and published ports lead with those on which the tasks listen. This needs no
 //! requests.
 use std::collections::BTreeSet;
+use std::net::SocketAddr;
 
 use minicloud_core::spec::Protocol;
 use minicloud_core::state::Service;
@@ -50,7 +51,7 @@ impl Situation {
         findings
     }
 
-    /// Whether the nodes have reported another number of tasks than run for a service with this name and with ports.
+    /// Whether the reports lack tasks or listeners of a service that has this name, and has published ports.
     pub fn is_outdated_for(&self, name: &str) -> bool {
         let mut services = self.state.services.values();
         let Some(service) = services.find(|it| it.spec.name == name && !it.ports.is_empty()) else {
@@ -62,21 +63,29 @@ impl Situation {
         let reported: usize = reports.map(|report| report.tasks as usize).sum();
         let tasks = self.state.tasks_of_service(service.id);
         reported != tasks.filter(|task| task.is_running()).count()
+            || self.closed_targets(service).is_none()
     }
 
-    pub(super) fn closed_targets(&self, service: &Service) -> Vec<u16> {
+    pub(super) fn closed_targets(&self, service: &Service) -> Option<Vec<u16>> {
+        let mut tasks = self.state.tasks_of_service(service.id);
+        if tasks.any(|task| task.is_running()) {
+            self.listeners(service)?;
+        }
+
         let tcp = service
             .ports
             .iter()
             .filter(|port| port.protocol == Protocol::Tcp);
         let targets = BTreeSet::from_iter(tcp.map(|port| port.target)).into_iter();
-        targets
-            .filter(|port| self.closed_port(service, *port).is_some())
-            .collect()
+        Some(
+            targets
+                .filter(|port| self.closed_port(service, *port).is_some())
+                .collect(),
+        )
     }
 
-    /// Returns `None` if a task listens on the port, or if that is not known.
-    pub(super) fn closed_port(&self, service: &Service, port: u16) -> Option<ClosedPort> {
+    /// The addresses at which the tasks listen. Returns `None` if they are not known.
+    fn listeners(&self, service: &Service) -> Option<Vec<SocketAddr>> {
         // During an update, the old tasks can use another port.
         let mut tasks = self.state.tasks_of_service(service.id);
         if tasks.any(|task| task.is_running() && task.template_version != service.template_version)
@@ -93,13 +102,15 @@ impl Situation {
             .filter(|report| report.tasks > 0)
             .map(|report| report.listening.as_ref())
             .collect();
-        let addresses = known
-            .filter(|known| !known.is_empty())?
-            .into_iter()
-            .flatten();
-        let (own, open): (Vec<_>, Vec<_>) = addresses
-            .copied()
-            .partition(|address| address.ip().is_loopback());
+        let known = known.filter(|known| !known.is_empty())?;
+        Some(known.into_iter().flatten().copied().collect())
+    }
+
+    /// Returns `None` if a task listens on the port, or if that is not known.
+    pub(super) fn closed_port(&self, service: &Service, port: u16) -> Option<ClosedPort> {
+        let addresses = self.listeners(service)?.into_iter();
+        let (own, open): (Vec<_>, Vec<_>) =
+            addresses.partition(|address| address.ip().is_loopback());
         let open = BTreeSet::from_iter(open.iter().map(|address| address.port()));
         if open.contains(&port) {
             return None;

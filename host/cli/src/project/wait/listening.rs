@@ -13,6 +13,8 @@ use crate::terminal::output::warn;
 
 /// How long `compose up` waits until a running task listens on one of its published ports.
 const LISTEN_TIMEOUT: Duration = Duration::from_secs(30);
+/// How long `compose up` waits until the cluster knows the listeners. A task without any has a minute to load its data.
+const LISTENERS_UNKNOWN_TIMEOUT: Duration = Duration::from_secs(70);
 /// So many ports are named in one message.
 const PORTS_SHOWN: usize = 8;
 
@@ -27,47 +29,46 @@ pub async fn check(client: &Client, service: &Service) -> anyhow::Result<()> {
         return Ok(());
     }
 
+    let has_udp = service
+        .ports
+        .iter()
+        .any(|port| port.protocol == Protocol::Udp);
     let (key, started) = (&service.key, Instant::now());
-    // During an update, the old tasks can use other ports.
-    while has_old_tasks(client, &service.name).await? && started.elapsed() < LISTEN_TIMEOUT {
-        sleep(POLL_INTERVAL).await;
-    }
-
     loop {
         let explanations = client.why(&service.name).await?;
-        let Some(found) = explanations.iter().find(|it| it.subject == "service") else {
-            return Ok(());
-        };
-        let closed = found
-            .closed_ports
-            .iter()
-            .take(PORTS_SHOWN)
-            .map(u16::to_string);
-        let closed = Vec::from_iter(closed).join(", ");
+        let found = explanations.into_iter().find(|it| it.subject == "service");
+        let found = found.unwrap_or_default();
 
-        let has_udp = service
-            .ports
-            .iter()
-            .any(|port| port.protocol == Protocol::Udp);
-        if closed.is_empty() {
-            return Ok(());
-        } else if found.closed_ports.len() < targets.len() || has_udp {
-            warn(&[format!(
-                "service {key} publishes port {closed}, but does not listen there"
-            )]);
-            return Ok(());
-        } else if started.elapsed() > LISTEN_TIMEOUT {
-            bail!(
-                "service {key} publishes port {closed}, but has not listened there for {} s: {}",
+        match (
+            found.closed_ports.as_deref(),
+            started.elapsed() > LISTEN_TIMEOUT,
+        ) {
+            (Some([]), _) => return Ok(()),
+            (Some(closed), _) if closed.len() < targets.len() || has_udp => {
+                let ports = shown(closed);
+                warn(&[format!(
+                    "service {key} publishes port {ports}, but does not listen there"
+                )]);
+                return Ok(());
+            }
+            (Some(closed), true) => bail!(
+                "service {key} publishes port {}, but has not listened there for {} s: {}",
+                shown(closed),
                 LISTEN_TIMEOUT.as_secs(),
                 found.advice.join(" ")
-            );
+            ),
+            (None, _) if started.elapsed() > LISTENERS_UNKNOWN_TIMEOUT => {
+                warn(&[format!(
+                    "it is not known yet whether service {key} listens on its ports; see 'minicloud why {}'",
+                    service.name
+                )]);
+                return Ok(());
+            }
+            _ => sleep(POLL_INTERVAL).await,
         }
-        sleep(POLL_INTERVAL).await;
     }
 }
 
-async fn has_old_tasks(client: &Client, name: &str) -> anyhow::Result<bool> {
-    let progress = client.watch_service(name).await?.next().await.transpose()?;
-    Ok(progress.is_some_and(|progress| progress.stopping > 0))
+fn shown(ports: &[u16]) -> String {
+    Vec::from_iter(ports.iter().take(PORTS_SHOWN).map(u16::to_string)).join(", ")
 }
