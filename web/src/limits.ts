@@ -11,13 +11,13 @@ export const POLL_TIMEOUT_MS = 4000;
 /** Number of samples in the chart. Older samples are dropped. */
 export const SAMPLES_MAX = 250;
 
-/** Time between two back-filled samples, and between samples if the server's clock did not advance. */
-export const BACKFILL_STEP_S = 1;
+/** Time between two samples in the chart if the server's clock did not advance. */
+export const CLOCK_STEP_S = 1;
 
 /** Length of the chart's x axis: the time that all samples cover if every poll is on time. */
 export const WINDOW_S = ((SAMPLES_MAX - 1) * POLL_INTERVAL_MS) / 1000;
 
-/** Averaging time of the line in the chart: smooth, but quick to follow changes. */
+/** Averaging time of the headline, and of the line in the chart: smooth, but quick to follow changes. */
 export const LINE_AVERAGE_S = 10;
 
 /** Averaging time of the average speed below the chart: slow, but accurate to a few percent. */

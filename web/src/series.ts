@@ -4,19 +4,16 @@
  * All functions are pure. They take the time from the samples and do not read a clock.
  */
 
-import { BACKFILL_STEP_S, SAMPLES_MAX } from "./limits";
+import { CLOCK_STEP_S, LINE_AVERAGE_S, SAMPLES_MAX } from "./limits";
 import type { Reading } from "./reading";
 
 /**
  * One point in time.
  *
  * - `reading`: a response of the server.
- * - `copy`: a back-filled copy of the first reading, for the time before the page was opened.
  * - `missed`: a poll without a response. `now` is the estimated time of the server's clock.
  */
-export type Sample =
-  | ({ readonly kind: "reading" | "copy" } & Reading)
-  | { readonly kind: "missed"; readonly now: number };
+export type Sample = ({ readonly kind: "reading" } & Reading) | { readonly kind: "missed"; readonly now: number };
 
 export type Series = readonly Sample[];
 
@@ -24,8 +21,6 @@ export type Series = readonly Sample[];
 export interface Step {
   readonly hashes: number;
   readonly seconds: number;
-  /** Whether both samples are readings from the server, not back-filled copies. */
-  readonly measured: boolean;
 }
 
 /** A period without responses, in seconds relative to the newest sample. */
@@ -34,10 +29,8 @@ export interface Gap {
   readonly to: number;
 }
 
-/** Adds a reading. The first reading also fills the rest of the series with copies of itself. */
 export function append(series: Series, reading: Reading): Series {
-  const before = series.length === 0 ? copies(reading) : series;
-  return [...before, { kind: "reading", ...reading } as const].slice(-SAMPLES_MAX);
+  return [...series, { kind: "reading", ...reading } as const].slice(-SAMPLES_MAX);
 }
 
 /** Adds a poll without a response. Before the first reading, the series stays empty. */
@@ -69,16 +62,15 @@ export function speeds(series: Series): (number | null)[] {
   return steps(series).map((step) => step && step.hashes / step.seconds);
 }
 
-/** Returns the newest speed, or null if it is unknown. */
+/** Returns the newest average, or null if it is unknown. Workers report in bursts, so one step says little. */
 export function currentSpeed(series: Series): number | null {
-  return speeds(series).at(-1) ?? null;
+  return averages(series, LINE_AVERAGE_S).at(-1) ?? null;
 }
 
 /**
  * Returns the average speed at each sample, over the `window_s` seconds before it.
  *
- * Only measured steps count, because back-filled samples would lower the average. The average is
- * null if there are no measured steps, and at missed samples.
+ * The average is null if no step is known, and at missed samples.
  */
 export function averages(series: Series, window_s: number): (number | null)[] {
   const at = times(series);
@@ -92,7 +84,7 @@ export function averages(series: Series, window_s: number): (number | null)[] {
     let seconds = 0;
     for (let i = index; i >= 0 && (at[i] ?? 0) > start; i--) {
       const step = all[i];
-      if (!step?.measured) continue;
+      if (!step) continue;
       hashes += step.hashes;
       seconds += step.seconds;
     }
@@ -106,13 +98,13 @@ export function averages(series: Series, window_s: number): (number | null)[] {
  *
  * The positions always ascend. The server's clock can stand still or go back, for example when
  * another node responds. The older samples then move back by one
- * second (`BACKFILL_STEP_S`).
+ * second (`CLOCK_STEP_S`).
  */
 export function times(series: Series): number[] {
   const at = new Array<number>(series.length).fill(0);
   for (let i = series.length - 2; i >= 0; i--) {
     const seconds = series[i + 1]!.now - series[i]!.now;
-    at[i] = at[i + 1]! - (seconds > 0 ? seconds : BACKFILL_STEP_S);
+    at[i] = at[i + 1]! - (seconds > 0 ? seconds : CLOCK_STEP_S);
   }
   return at;
 }
@@ -142,14 +134,6 @@ export function lastReading(series: Series): Reading | null {
   return series.findLast((sample) => sample.kind !== "missed") ?? null;
 }
 
-function copies(reading: Reading): Series {
-  return Array.from({ length: SAMPLES_MAX - 1 }, (_, i) => ({
-    ...reading,
-    kind: "copy" as const,
-    now: reading.now - (SAMPLES_MAX - 1 - i) * BACKFILL_STEP_S,
-  }));
-}
-
 function stepBetween(a: Sample | null, b: Sample): Step | null {
   if (a === null || a.kind === "missed" || b.kind === "missed") return null;
 
@@ -157,5 +141,5 @@ function stepBetween(a: Sample | null, b: Sample): Step | null {
   const seconds = b.now - a.now;
   if (hashes < 0 || seconds <= 0) return null;
 
-  return { hashes, seconds, measured: a.kind === "reading" && b.kind === "reading" };
+  return { hashes, seconds };
 }

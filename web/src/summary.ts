@@ -5,13 +5,13 @@
 import { duration } from "./format";
 import { gaps, steps, times, type Series } from "./series";
 
-/** Describes the measured speeds and the periods without responses, without back-filled samples. */
+/** Describes the measured speeds and the periods without responses. */
 export function summarize(series: Series): string {
   const at = times(series);
   const speeds: number[] = [];
   let start = 0;
   steps(series).forEach((step, i) => {
-    if (!step?.measured) return;
+    if (step === null) return;
     if (speeds.length === 0) start = at[i]! - step.seconds;
     speeds.push(step.hashes / step.seconds);
   });

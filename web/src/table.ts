@@ -17,10 +17,7 @@ export function connectTable(details: HTMLDetailsElement, current: () => Series)
 
 function fillTable(details: HTMLDetailsElement, series: Series): void {
   const all = speeds(series);
-  const rows: HTMLTableRowElement[] = [];
-  series.forEach((sample, i) => {
-    if (sample.kind !== "copy") rows.push(row(sample, all[i] ?? null));
-  });
+  const rows = series.map((sample, i) => row(sample, all[i] ?? null));
   details.querySelector("tbody")?.replaceChildren(...rows.reverse());
 
   const description = details.querySelector("[data-description]");

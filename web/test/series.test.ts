@@ -1,9 +1,18 @@
-/** The series: back-fill, size, speed, resets, gaps and averages. */
+/** The series: size, speed, resets, gaps and averages. */
 
 import { describe, expect, test } from "vitest";
-import { SAMPLES_MAX } from "../src/limits";
 import type { Reading } from "../src/reading";
-import { append, appendMissed, averages, currentSpeed, gaps, lastReading, speeds, steps, times, type Series } from "../src/series";
+import {
+  append,
+  appendMissed,
+  averages,
+  currentSpeed,
+  gaps,
+  lastReading,
+  speeds,
+  times,
+  type Series,
+} from "../src/series";
 
 const at = (now: number, hashes: number, coins = 0): Reading => ({ now, hashes, coins });
 
@@ -17,19 +26,9 @@ function seriesOf(...polls: (Reading | null)[]): Series {
   return series;
 }
 
-describe("back-fill", () => {
-  test("the first reading fills the series with copies at intervals of one second", () => {
-    const series = seriesOf(at(1000.5, 42, 3));
-    expect(series).toHaveLength(SAMPLES_MAX);
-    expect(series[0]).toEqual({ kind: "copy", now: 751.5, hashes: 42, coins: 3 });
-    expect(series.at(-2)).toEqual({ kind: "copy", now: 999.5, hashes: 42, coins: 3 });
-    expect(series.at(-1)).toEqual({ kind: "reading", now: 1000.5, hashes: 42, coins: 3 });
-    expect(times(series)[0]).toBe(-249);
-  });
-
-  test("the speed starts at zero", () => {
-    expect(currentSpeed(seriesOf(at(1000, 42)))).toBe(0);
-  });
+test("the time before the first reading has no speed", () => {
+  expect(speeds(seriesOf(at(1000, 42)))).toEqual([null]);
+  expect(currentSpeed(seriesOf(at(1000, 42)))).toBeNull();
 });
 
 describe("size", () => {
@@ -62,19 +61,19 @@ describe("speed", () => {
 
   test("is unknown for one sample if the counter was reset", () => {
     const series = seriesOf(at(1, 5000), at(2, 5010), at(3, 0), at(4, 7));
-    expect(speeds(series).slice(-4)).toEqual([0, 10, null, 7]);
+    expect(speeds(series).slice(-4)).toEqual([null, 10, null, 7]);
   });
 
   test("is unknown if the server's clock does not advance", () => {
     const series = seriesOf(at(5, 0), at(5, 10), at(3, 20), at(4, 24));
-    expect(speeds(series).slice(-4)).toEqual([0, null, null, 4]);
+    expect(speeds(series).slice(-4)).toEqual([null, null, null, 4]);
   });
 });
 
 describe("a server that does not respond", () => {
   test("causes a gap, and the first sample after it has the average speed since the last response", () => {
     const series = seriesOf(at(0, 0), at(1, 4), null, null, at(4, 16), at(5, 20));
-    expect(speeds(series).slice(-6)).toEqual([0, 4, null, null, 4, 4]);
+    expect(speeds(series).slice(-6)).toEqual([null, 4, null, null, 4, 4]);
     expect(gaps(series)).toEqual([{ from: -4, to: -1 }]);
   });
 
@@ -113,10 +112,11 @@ describe("averages", () => {
     expect(averages(series, 4).slice(-4)).toEqual([3, 3, 3, 3]);
   });
 
-  test("ignore back-filled samples", () => {
-    const series = seriesOf(at(0, 100), at(1, 110), at(2, 120));
-    expect(averages(series, 30).slice(-3)).toEqual([null, 10, 10]);
-    expect(steps(series).filter((step) => step?.measured)).toHaveLength(2);
+  test("keep the headline near 3.3 while one worker reports 4 hashes every 1.2 seconds", () => {
+    const readings = Array.from({ length: 40 }, (_, second) => at(second, 4 * Math.floor(second / 1.2)));
+    for (let length = 12; length <= readings.length; length++) {
+      expect(Math.abs(currentSpeed(seriesOf(...readings.slice(0, length)))! - 3.33)).toBeLessThan(0.3);
+    }
   });
 
   test("ignore resets and are unknown in a gap", () => {
