@@ -71,6 +71,7 @@ pub(crate) enum Kind {
     Certificate,
     BackupFailing,
     CertificatePending,
+    DrainBlocked,
     Errors,
     Bottleneck,
     Memory,

@@ -140,7 +140,8 @@ impl Situation {
                 }
                 None if self.saturation(service).is_some() => {}
                 None => {
-                    let cause = if position > 0 {
+                    // A program that serves no requests has no slow ones whose cause anybody could look for.
+                    let cause = if position > 0 && served.mean().is_some() {
                         "is the cause: it "
                     } else {
                         ""

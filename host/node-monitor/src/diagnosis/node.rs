@@ -113,6 +113,7 @@ impl Situation {
         }
 
         let mut findings = Vec::from_iter(of_bad_disk(node));
+        findings.extend(self.of_drain(node));
         let Some(report) = self.load.nodes.get(&node.id).map(|load| &load.report) else {
             return findings;
         };
@@ -126,6 +127,40 @@ impl Situation {
         }
         findings.extend(self.refusals_of_node(node).findings);
         findings
+    }
+
+    /// A task leaves a drained node only when another node can run its replacement.
+    fn of_drain(&self, node: &Node) -> Option<Finding> {
+        if node.availability != Availability::Drain {
+            return None;
+        }
+
+        let (mut names, mut reason) = (Vec::new(), None);
+        for task in self
+            .state
+            .tasks_of_node(node.id)
+            .filter(|task| task.occupies_node())
+        {
+            let mut slot = self.state.tasks_of_slot(task.service, task.slot);
+            let waiting =
+                slot.find(|it| it.is_live() && it.node.is_none() && !it.status.message.is_empty());
+            if let Some(replacement) = waiting {
+                names.push(self.state.task_name(task));
+                reason.get_or_insert(&replacement.status.message);
+            }
+        }
+
+        let (name, reason) = (&node.hostname, reason?);
+        Some(Finding::warning(
+            Kind::DrainBlocked,
+            format!(
+                "Node {name} is drained, but still runs {}, which cannot move: {reason}.",
+                list(names)
+            ),
+            format!(
+                "Before you stop {name}, add a node that can run them, or change the constraints of their services."
+            ),
+        ))
     }
 
     pub(super) fn explain_node(&self, node: &Node) -> Explanation {

@@ -77,6 +77,9 @@ impl Situation {
         } else if task.is_live() {
             let finding = service.map(|service| self.of_waiting(service, task));
             findings.extend(finding);
+        } else if task.occupies_node() && self.is_on_lost_node(task) {
+            let node = node_name(&self.state, task.node.unwrap_or_default());
+            sentences.push(format!("Task {name} was lost with its node {node}."));
         } else if !task.ended_unasked {
             sentences.push(format!("Task {name} was stopped by the cluster, as for an update, a drain or fewer replicas."));
         }
