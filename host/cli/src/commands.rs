@@ -431,7 +431,7 @@ impl Cli {
                 block_on(async { proxy.run(connect::client(&choice).await?).await })
             }
             Command::Dashboard(dashboard) => {
-                block_on(async { dashboard.run(&connect::client(&choice).await?).await })
+                block_on(async { dashboard.run(&dashboard::client(&choice).await?).await })
             }
             Command::Why(why) => {
                 block_on(async { why.run(&connect::client(&choice).await?).await })
