@@ -48,8 +48,8 @@ pub use cluster::{
 };
 pub use declared::{Checked, Declared, Outcome};
 pub use deployment::{
-    CreateDeployment, DeployService, DeployedService, DeploymentQuery, DeploymentSummary,
-    DifferenceQuery, RollbackStack, ServiceDifference, SettingDifference,
+    CancelQuery, CreateDeployment, DeployService, DeployedService, DeploymentQuery,
+    DeploymentSummary, DifferenceQuery, RollbackStack, ServiceDifference, SettingDifference,
 };
 pub use diagnosis::{
     Explanation, Forecast, ForecastQuery, Outage, Problem, TaskMove, VolumeMove, WhyQuery,
@@ -68,8 +68,8 @@ pub use network::{CreateNetwork, NetworkDetail, NetworkSummary};
 pub use node::{ManagerStatus, NodeDetail, NodeSummary};
 pub use overview::{
     Call, DashboardLogin, DashboardLoginQuery, History, HistoryQuery, NodeFacts, NodeOverview,
-    Overview, RouteOverview, ServiceFacts, ServiceOverview, TaskPage, TaskPageQuery, Traffic,
-    VolumeOverview,
+    Overview, RouteOverview, ServiceFacts, ServiceOverview, StackOverview, TaskPage, TaskPageQuery,
+    Traffic, VolumeOverview,
 };
 pub use preview::{
     DeployPreview, PreviewAddress, PreviewQuery, PreviewService, PreviewSummary, UpdatePreview,

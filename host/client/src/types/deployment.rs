@@ -62,6 +62,21 @@ pub struct RollbackStack {
     /// The default is the last deployment that succeeded before the current one.
     pub number: Option<u64>,
     pub timeout_ms: Option<u64>,
+    /// The request is refused unless the newest deployment of the stack has this number.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub newest: Option<u64>,
+}
+
+/// `POST /v1/stacks/{stack}/cancel`
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
+#[serde(default)]
+#[into_params(parameter_in = Query)]
+#[non_exhaustive]
+pub struct CancelQuery {
+    /// The request is refused unless the running deployment has this number.
+    pub number: Option<u64>,
+    /// The request is refused unless the running deployment is in this state.
+    pub state: Option<DeploymentState>,
 }
 
 /// `GET /v1/stacks/{stack}/deployments`
@@ -124,12 +139,16 @@ pub struct DeployedService {
 #[into_params(parameter_in = Query)]
 #[non_exhaustive]
 pub struct DifferenceQuery {
-    /// The number of a deployment. The default is the last one before `to` that succeeded.
+    /// The number of a deployment. The default is what `to` has replaced. Without `to`, it is the last deployment that
+    /// succeeded and was not a rollback.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub from: Option<u64>,
     /// The default is the services as they are now.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub to: Option<u64>,
+    /// Instead of `from` and `to`: list what a rollback to the deployment with this number would change.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rollback: Option<u64>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -139,7 +158,7 @@ pub struct ServiceDifference {
     pub service: String,
     /// `added`, `removed` or `changed`.
     pub change: String,
-    /// Empty unless the service has changed.
+    /// Empty unless the service has changed. Also empty if a deployment has only undone changes that are not kept.
     pub settings: Vec<SettingDifference>,
 }
 

@@ -1,5 +1,6 @@
 //! What the dashboard shows: the cluster with its current load, and the load of the past.
 use minicloud_core::access::UserRole;
+use minicloud_core::deployment::DeploymentState;
 use minicloud_core::id::ClusterId;
 use minicloud_core::state::UpdateProgress;
 use minicloud_core::time::Timestamp;
@@ -30,6 +31,8 @@ pub struct Overview {
     pub restriction: Option<String>,
     pub nodes: Vec<NodeOverview>,
     pub services: Vec<ServiceOverview>,
+    /// The stacks that have a history, also those without services.
+    pub stacks: Vec<StackOverview>,
     /// Each pair that has exchanged a request since its nodes started.
     pub calls: Vec<Call>,
     /// The service that limits the others.
@@ -69,6 +72,23 @@ pub struct VolumeOverview {
     /// The space that it uses, as its size limit counts it. Absent until its node has measured that.
     #[serde(default)]
     pub used_bytes: Option<u64>,
+    /// Whether the caller may read and replace its data.
+    #[serde(default)]
+    pub is_own: bool,
+    /// How long its data would be kept if a restore replaced it. With 0, it would be deleted at once.
+    #[serde(default)]
+    pub kept_ms: u64,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct StackOverview {
+    pub name: String,
+    /// The state of its newest deployment.
+    pub state: DeploymentState,
+    /// Whether the caller may deploy it.
+    pub is_own: bool,
 }
 
 /// The measurements are absent if the node does not answer.
@@ -101,6 +121,12 @@ pub struct ServiceFacts {
     pub is_own: bool,
     /// Whether it has the image `sqlite`.
     pub is_database: bool,
+    /// Whether it does its work once, as a migration does. A change of its tasks runs it again.
+    pub runs_once: bool,
+    /// The volumes that get a snapshot before such a change.
+    pub snapshots: Vec<String>,
+    /// The names of its secrets. Only its owners get them.
+    pub secrets: Vec<String>,
     /// The requests as its tasks answer them.
     pub traffic: Traffic,
     pub requests_queued: u64,
@@ -238,6 +264,8 @@ impl VolumeOverview {
             summary,
             copy_details,
             used_bytes: None,
+            is_own: false,
+            kept_ms: 0,
         }
     }
 }

@@ -24,6 +24,9 @@ pub struct SnapshotSummary {
     pub copies_in_sync: u32,
     /// False while it is being created, and if that was interrupted.
     pub is_complete: bool,
+    /// Whether it belongs to a stack that the caller may not change.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_foreign: bool,
 }
 
 /// `POST /v1/volumes/{volume}/snapshots` and `POST /v1/volumes/{volume}/clone`
@@ -55,6 +58,9 @@ pub struct RestoreVolume {
     /// Deletes the replaced data at once. Otherwise it is kept like that of a removed volume.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub purge: bool,
+    /// The request is refused unless the volume that it replaces has this id.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub replaces: Option<VolumeId>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

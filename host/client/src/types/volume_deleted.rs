@@ -18,6 +18,9 @@ pub struct DeletedVolume {
     pub deleted_at_ms: Timestamp,
     /// A full disk can end it earlier.
     pub expires_at_ms: Timestamp,
+    /// Whether it belongs to a stack that the caller may not change.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_foreign: bool,
 }
 
 /// `DELETE /v1/volumes/{volume}`
@@ -39,6 +42,9 @@ pub struct UndeleteVolume {
     pub name: Option<String>,
     /// Removes a volume that has the name, and restarts its task. Without this, such a volume is an error.
     pub force: bool,
+    /// The request is refused unless the volume that it replaces has this id.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub replaces: Option<VolumeId>,
 }
 
 /// `POST /v1/volumes/{volume}/external`

@@ -5,13 +5,15 @@ mod chores;
 mod databases;
 pub mod differences;
 pub(super) mod request;
+pub(super) mod rerun;
 
 use std::sync::Arc;
 
 use axum::Json;
 use axum::extract::Path;
 use minicloud_client::types::{
-    Changed, CreateDeployment, DeployedService, DeploymentQuery, DeploymentSummary, RollbackStack,
+    CancelQuery, Changed, CreateDeployment, DeployedService, DeploymentQuery, DeploymentSummary,
+    RollbackStack,
 };
 use minicloud_core::deployment::{Deployment, DeploymentCommand, Step};
 use minicloud_core::filled;
@@ -117,6 +119,13 @@ pub async fn rollback(
 
     state.check_not_deploying(&stack)?;
     let mut row = state.rollback_of(&stack, request.number)?;
+    let newest = state.history_of(&stack).last().map(|row| row.number);
+    if request.newest.is_some() && request.newest != newest {
+        return Err(ApiError::conflict(format!(
+            "{stack} was deployed meanwhile; look at its history, and roll back again"
+        )));
+    }
+
     row.timeout_ms = request.timeout_ms;
     let warnings = request::check_rollback(&api, &state, &row).await?;
     begin(&api, row, request.id, warnings).await
@@ -129,19 +138,33 @@ pub async fn rollback(
     operation_id = "cancel_deployment",
     tag = "services",
     summary = "Fail the running deployment of a stack, or stop taking it back",
-    params(("stack" = String, Path, description = "Name")),
+    params(("stack" = String, Path, description = "Name"), CancelQuery),
     responses((status = 200, body = DeploymentSummary), ApiError)
 )]
 pub async fn cancel(
     api: State,
     Path(stack): Path<String>,
+    Params(query): Params<CancelQuery>,
 ) -> Result<Json<DeploymentSummary>, ApiError> {
     let state = read_own(&api, &stack).await?;
-    let Some(id) = state.running_deployment(&stack).map(|row| row.id) else {
+    let Some(running) = state.running_deployment(&stack) else {
         return Err(ApiError::conflict(format!(
             "{stack:.100} has no running deployment; see 'minicloud stack history {stack:.100}'"
         )));
     };
+
+    let (id, number) = (running.id, running.number);
+    if let Some(asked) = query.number.filter(|asked| *asked != number) {
+        return Err(ApiError::conflict(format!(
+            "deployment {asked} of {stack} has ended, and deployment {number} has begun; nothing was cancelled"
+        )));
+    }
+    if query.state.is_some_and(|asked| asked != running.state) {
+        return Err(ApiError::conflict(format!(
+            "the state of deployment {number} has changed to '{}'; nothing was cancelled",
+            running.state
+        )));
+    }
 
     let (user, from) = api.signature(&state);
     let user = if api.user().is_some() {

@@ -26,6 +26,7 @@ use minicloud_core::state::{ClusterState, Service};
 use minicloud_service_spec::{self as spec, egress_network};
 
 use super::client_version::ClientVersion;
+use super::deployment::rerun;
 use super::error::ApiError;
 use super::extract::Body;
 use super::{Context, State, task, transfer};
@@ -212,9 +213,10 @@ pub async fn update(
         Ok((command, warnings))
     };
 
+    let snapshots = rerun::protect(&api, &name, decide).await?;
     let tries_max = tries_max(request.version);
     let (applied, warnings) = api.decide(tries_max, decide).await?;
-    Ok(changed(applied.index, warnings))
+    Ok(changed(applied.index, [warnings, snapshots].concat()))
 }
 
 #[utoipa::path(
@@ -256,9 +258,10 @@ pub async fn rollback(
         Ok((command, warnings))
     };
 
+    let snapshots = rerun::protect(&api, &name, decide).await?;
     let tries_max = tries_max(request.version);
     let (applied, warnings) = api.decide(tries_max, decide).await?;
-    Ok(changed(applied.index, warnings))
+    Ok(changed(applied.index, [warnings, snapshots].concat()))
 }
 
 /// Returns how many times to try a change. If another request changes the service in the meantime,

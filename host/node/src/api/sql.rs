@@ -9,9 +9,10 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt};
-use http::Request;
 use http::header::{AUTHORIZATION, HOST};
+use http::{Request, Response, StatusCode};
 use http_body_util::{BodyExt, Full};
+use hyper::body::Incoming;
 use hyper::client::conn::http1;
 use hyper_util::rt::TokioIo;
 use minicloud_client::types::{RunSql, SqlResult};
@@ -251,24 +252,7 @@ async fn post(
     path: &str,
     body: Value,
 ) -> Result<futures::stream::BoxStream<'static, Result<Entry, ApiError>>, ApiError> {
-    let mut request = Request::post(path).header(HOST, "db");
-    if let Some(token) = token(api, state, service).await? {
-        request = request.header(
-            AUTHORIZATION,
-            format!("Bearer {}", token.trim_start_matches('\u{feff}').trim()),
-        );
-    }
-    let request = request.body(Full::new(Bytes::from(body.to_string())));
-    let request = request
-        .map_err(|_| ApiError::conflict("the token of the database is invalid; correct it"))?;
-
-    let connection = connect::open_service(api, state, service).await?;
-    let (mut sender, connection) = http1::handshake(TokioIo::new(connection))
-        .await
-        .map_err(broken)?;
-    crate::spawn(connection);
-    let response = sender.send_request(request).await.map_err(broken)?;
-
+    let response = send(api, state, service, Request::post(path), body.to_string()).await?;
     let body = StreamReader::new(
         response
             .into_body()
@@ -279,6 +263,52 @@ async fn post(
     Ok(lines
         .map(|line| serde_json::from_str(&line.map_err(broken)?).map_err(broken))
         .boxed())
+}
+
+/// Returns the database as an ordinary file, with all that is committed.
+pub(super) async fn export(
+    api: &Context,
+    state: &ClusterState,
+    service: &Service,
+) -> Result<Incoming, ApiError> {
+    let response = send(
+        api,
+        state,
+        service,
+        Request::get("/database"),
+        String::new(),
+    )
+    .await?;
+    match response.status() {
+        StatusCode::OK => Ok(response.into_body()),
+        status => Err(broken(format!("status {status}"))),
+    }
+}
+
+async fn send(
+    api: &Context,
+    state: &ClusterState,
+    service: &Service,
+    request: http::request::Builder,
+    body: String,
+) -> Result<Response<Incoming>, ApiError> {
+    let mut request = request.header(HOST, "db");
+    if let Some(token) = token(api, state, service).await? {
+        request = request.header(
+            AUTHORIZATION,
+            format!("Bearer {}", token.trim_start_matches('\u{feff}').trim()),
+        );
+    }
+    let request = request.body(Full::new(Bytes::from(body)));
+    let request = request
+        .map_err(|_| ApiError::conflict("the token of the database is invalid; correct it"))?;
+
+    let connection = connect::open_service(api, state, service).await?;
+    let (mut sender, connection) = http1::handshake(TokioIo::new(connection))
+        .await
+        .map_err(broken)?;
+    crate::spawn(connection);
+    sender.send_request(request).await.map_err(broken)
 }
 
 async fn token(

@@ -49,6 +49,9 @@ impl Diff {
                 _ => '~',
             };
             say!("{mark} service {}", service.service);
+            if mark == '~' && service.settings.is_empty() {
+                say!("    undid changes by hand, which the history does not keep");
+            }
             for setting in &service.settings {
                 say!("{}", difference(setting));
             }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use minicloud_core::access::{AccessCommand, AuditEntry, AuditOutcome};
 use minicloud_core::command::Command;
+use minicloud_core::copies::{CopiesCommand, SNAPSHOT_SEPARATOR, replacement_name};
 use minicloud_core::state::ClusterState;
 use minicloud_core::version::ClusterVersion;
 use tokio::sync::Mutex;
@@ -26,7 +27,10 @@ impl Context {
             return command;
         }
 
-        let entry = self.signed(state, AuditEntry::of(state, &command));
+        let mut entry = self.signed(state, AuditEntry::of(state, &command));
+        if is_snapshot(&command) {
+            "volume snapshot create".clone_into(&mut entry.action);
+        }
         let command = Some(command);
         AccessCommand::Audit { entry, command }.into()
     }
@@ -95,6 +99,15 @@ impl Context {
         };
         (user.to_owned(), from)
     }
+}
+
+/// A snapshot, a clone and a restore all begin with the same command.
+fn is_snapshot(command: &Command) -> bool {
+    let Command::ChangeCopies(CopiesCommand::BeginFill(fill)) = command else {
+        return false;
+    };
+    let parts = fill.name.split_once(SNAPSHOT_SEPARATOR);
+    parts.is_some_and(|(volume, _)| fill.name != replacement_name(volume))
 }
 
 impl RefusalPace {

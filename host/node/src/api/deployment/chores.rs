@@ -24,7 +24,7 @@ pub(super) struct Chores(pub(super) Arc<Context>);
 #[async_trait]
 impl DeploymentChores for Chores {
     async fn snapshot(&self, row: &Deployment, volume: &str) -> Result<String, String> {
-        let taken = take(&self.0, row, volume).await;
+        let taken = take(&self.0, row, volume, &format!("deploy-{}", row.number)).await;
         taken.map_err(|error| ErrorBody::from(error).error)
     }
 
@@ -38,9 +38,15 @@ impl DeploymentChores for Chores {
     }
 }
 
-async fn take(api: &Arc<Context>, row: &Deployment, volume: &str) -> Result<String, ApiError> {
+/// Returns the full name of the snapshot. `name` gets a number if it is in use.
+pub(super) async fn take(
+    api: &Arc<Context>,
+    row: &Deployment,
+    volume: &str,
+    name: &str,
+) -> Result<String, ApiError> {
     let state = api.read().await?;
-    let first = snapshot_name(volume, &format!("deploy-{}", row.number));
+    let first = snapshot_name(volume, name);
     let (mut name, mut number) = (first.clone(), 1);
     while state
         .volume_named(&name)

@@ -1,11 +1,11 @@
-//! Compares two deployments of a stack, or one with the services as they are now.
+//! Compares two deployments of a stack, or one with the services as they are now, or previews a rollback.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use axum::Json;
 use axum::extract::Path;
 use minicloud_client::types::{DifferenceQuery, ServiceDifference};
-use minicloud_core::deployment::{Deployment, DeploymentState};
+use minicloud_core::deployment::{Deployment, DeploymentKind, DeploymentState, StepAction};
 use minicloud_core::filled;
 use minicloud_core::spec::ServiceSpec;
 use minicloud_core::state::ClusterState;
@@ -46,30 +46,123 @@ pub async fn list(
         }
     }
 
-    let old = match (query.from, query.to) {
-        (Some(from), _) => specs_after(&history, from, true),
-        (None, Some(to)) => specs_after(&history, to.saturating_sub(1), false),
-        (None, None) => specs_after(&history, u64::MAX, false),
+    let services = state.services_of_stack(&stack);
+    let now = Specs::from_iter(services.map(|it| (it.spec.name.as_str(), &*it.spec)));
+    let differences = match (query.rollback, query.from, query.to) {
+        (Some(number), None, None) => {
+            of_rollback(&state, &now, &state.rollback_of(&stack, Some(number))?)
+        }
+        (Some(_), ..) => {
+            return Err(ApiError::invalid(
+                "use either 'rollback', or 'from' and 'to'",
+            ));
+        }
+        (None, Some(from), Some(to)) => compare(
+            &state,
+            &specs_after(&history, from, true),
+            &specs_after(&history, to, true),
+        ),
+        (None, Some(from), None) => compare(&state, &specs_after(&history, from, true), &now),
+        (None, None, Some(to)) => of_deployment(&state, &history, to).ok_or_else(|| {
+            ApiError::not_found(format!("the deployment before {to} is not kept; {advice}"))
+        })?,
+        (None, None, None) => {
+            // The compose file knows nothing of a rollback, so the next deployment undoes that too.
+            let is_rollback = |row: &&Deployment| row.kind == DeploymentKind::Rollback;
+            let (rollbacks, deploys): (Vec<_>, Vec<_>) =
+                history.iter().copied().partition(is_rollback);
+            if !rollbacks.is_empty() && !deploys.iter().any(|row| counts(row)) {
+                return Err(ApiError::not_found(format!(
+                    "the last deployment before the rollbacks is not kept; {advice}"
+                )));
+            }
+            compare(&state, &specs_after(&deploys, u64::MAX, false), &now)
+        }
     };
-    let new = match query.to {
-        Some(to) => specs_after(&history, to, true),
-        None => state
-            .services_of_stack(&stack)
-            .map(|it| (it.spec.name.as_str(), &*it.spec))
-            .collect(),
-    };
-    Ok(Json(compare(&state, &old, &new)))
+    Ok(Json(differences))
+}
+
+fn of_rollback(state: &ClusterState, now: &Specs, rollback: &Deployment) -> Vec<ServiceDifference> {
+    let mut specs = Vec::new();
+    for step in &rollback.steps {
+        let mut spec = step.spec.as_deref().cloned();
+        if let Some((spec, current)) = spec.as_mut().zip(now.get(step.name.as_str())) {
+            spec.continue_from(current);
+        }
+        specs.push((step.name.as_str(), spec));
+    }
+
+    let mut afterwards = now.clone();
+    for (name, spec) in &specs {
+        match spec {
+            Some(spec) => afterwards.insert(name, spec),
+            None => afterwards.remove(name),
+        };
+    }
+    compare(state, now, &afterwards)
+}
+
+/// Returns what a deployment has changed, or `None` if the history no longer has the one before it.
+///
+/// The history lacks the changes that were made by hand. Only a service that has not changed since still knows them.
+fn of_deployment(
+    state: &ClusterState,
+    history: &[&Deployment],
+    number: u64,
+) -> Option<Vec<ServiceDifference>> {
+    let row = history.iter().find(|row| row.number == number)?;
+    let earlier = Vec::from_iter(history.iter().filter(|row| row.number < number));
+    let is_complete = earlier.len() as u64 + 1 == number;
+    if !is_complete && !earlier.iter().any(|row| counts(row)) {
+        return None;
+    }
+
+    let mut old = specs_after(history, number.saturating_sub(1), false);
+    let mut unknown = Vec::new();
+    for step in &row.steps {
+        let name = step.name.as_str();
+        let untouched = state
+            .services
+            .get(&step.service)
+            .filter(|it| it.version == step.applied);
+        match (
+            step.action,
+            untouched.and_then(|it| it.previous_spec.as_deref()),
+        ) {
+            (Some(StepAction::Created), _) => _ = old.remove(name),
+            (Some(StepAction::Updated), Some(previous)) if step.undo.is_none() => {
+                _ = old.insert(name, previous)
+            }
+            (Some(StepAction::Updated), _) => unknown.push(name),
+            _ => {}
+        }
+    }
+
+    let mut differences = compare(state, &old, &specs_after(history, number, true));
+    unknown.retain(|name| differences.iter().all(|it| it.service != *name));
+    differences.extend(unknown.into_iter().map(|name| {
+        filled!(ServiceDifference {
+            service: name.to_owned(),
+            change: "changed".to_owned()
+        })
+    }));
+    differences.sort_by(|a, b| a.service.cmp(&b.service));
+    Some(differences)
+}
+
+/// Whether the services have got all that the deployment asked for.
+fn counts(row: &Deployment) -> bool {
+    matches!(
+        row.state,
+        DeploymentState::Succeeded | DeploymentState::Replaced
+    )
 }
 
 /// Returns what the deployments up to `number` have asked for. Of those that did not succeed, only a chosen one counts.
 fn specs_after<'a>(history: &[&'a Deployment], number: u64, is_chosen: bool) -> Specs<'a> {
     let mut specs = Specs::new();
     for row in history.iter().filter(|row| row.number <= number) {
-        let counts = matches!(
-            row.state,
-            DeploymentState::Succeeded | DeploymentState::Replaced
-        );
-        if !(counts || (is_chosen && row.number == number)) {
+        if !(counts(row) || (is_chosen && row.number == number)) {
             continue;
         }
 

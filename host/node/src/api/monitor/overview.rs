@@ -6,7 +6,7 @@ use std::time::Duration;
 use axum::Json;
 use minicloud_client::types::{
     Call, History, HistoryQuery, ManagerStatus, NodeFacts, NodeOverview, Overview, RouteOverview,
-    ServiceFacts, ServiceOverview, TaskPage, TaskPageQuery, VolumeOverview,
+    ServiceFacts, ServiceOverview, StackOverview, TaskPage, TaskPageQuery, VolumeOverview,
 };
 use minicloud_core::access::Object;
 use minicloud_core::access::UserRole;
@@ -18,6 +18,7 @@ use minicloud_node_monitor::history::Subject;
 use minicloud_node_monitor::limits::LOAD_AGE_MAX;
 use minicloud_node_volumes::CopyStatus;
 
+use super::super::deployment::rerun;
 use super::super::error::ApiError;
 use super::super::extract::Params;
 use super::super::{Context, State, certificate, node, service, sql, task, volume};
@@ -134,9 +135,10 @@ fn describe(api: &Context, situation: &Situation, leader: Option<NodeId>) -> Ove
         restriction: api.restriction.map(str::to_owned),
         nodes,
         services,
+        stacks: stacks(api, state),
         calls: calls(situation),
         bottleneck: situation.bottleneck().and_then(|id| name_of(state, id)),
-        volumes: volumes(situation),
+        volumes: volumes(api, situation),
         routes: routes(api, situation),
         certificates: certificate::listed(state, situation.now),
         problems: situation.problems(),
@@ -183,6 +185,11 @@ fn of_service(api: &Context, situation: &Situation, service: &Service) -> Servic
     let tasks = state.tasks_of_service(service.id);
     let updated = tasks
         .filter(|task| state.serves(task) && task.template_version == service.template_version);
+    let (is_own, runs_once) = (
+        api.owns(state, Object::service(service)),
+        rerun::runs_once(state, service),
+    );
+    let secrets = service.spec.task.secrets.iter().filter(|_| is_own);
     let facts = filled!(ServiceFacts {
         stack: STACK_LABELS
             .iter()
@@ -192,7 +199,13 @@ fn of_service(api: &Context, situation: &Situation, service: &Service) -> Servic
         tasks_updated: u32::try_from(updated.count()).unwrap_or(u32::MAX),
         tasks_sleeping: load.sleeping,
         can_roll_back: service.previous_spec.is_some(),
-        is_own: api.owns(state, Object::service(service)),
+        is_own,
+        runs_once,
+        snapshots: match runs_once {
+            true => rerun::volumes(api, state, &service.spec),
+            false => Vec::new(),
+        },
+        secrets: secrets.map(|secret| secret.name.clone()).collect(),
         is_database: sql::is_database(api, service),
         traffic: load.served.traffic(),
         requests_queued: load.queued,
@@ -200,6 +213,23 @@ fn of_service(api: &Context, situation: &Situation, service: &Service) -> Servic
         memory_bytes: load.memory_bytes,
     });
     ServiceOverview::new(summary, facts)
+}
+
+fn stacks(api: &Context, state: &ClusterState) -> Vec<StackOverview> {
+    let mut rows = Vec::from_iter(state.deployments());
+    rows.sort_by_key(|row| (&row.stack, Reverse(row.number)));
+    rows.dedup_by_key(|row| row.stack.clone());
+
+    let stacks = rows.into_iter().map(|newest| {
+        filled!(StackOverview {
+            name: newest.stack.clone(),
+            state: newest.state,
+            is_own: api
+                .limits()
+                .is_none_or(|grants| grants.check_deploys(state, &newest.stack).is_ok()),
+        })
+    });
+    stacks.collect()
 }
 
 fn calls(Situation { state, load, .. }: &Situation) -> Vec<Call> {
@@ -217,13 +247,15 @@ fn calls(Situation { state, load, .. }: &Situation) -> Vec<Call> {
     calls
 }
 
-fn volumes(Situation { state, load, .. }: &Situation) -> Vec<VolumeOverview> {
+fn volumes(api: &Context, Situation { state, load, .. }: &Situation) -> Vec<VolumeOverview> {
     let mut listed = Vec::from_iter(state.volumes.values().filter(|row| volume::is_listed(row)));
     listed.sort_by_key(|row| &row.spec.name);
     let volumes = listed.into_iter().map(|row| {
         let copies = volume::copies::details(state, row, &CopyStatus::default());
         let mut overview = VolumeOverview::new(volume::summary(state, row), copies);
         overview.used_bytes = load.used_bytes(row);
+        overview.is_own = api.owns(state, Object::volume(row));
+        overview.kept_ms = volume::removal::time_kept(state, row).as_millis() as u64;
         overview
     });
     volumes.collect()

@@ -1,4 +1,5 @@
 //! Sends a file or a folder of a volume as an attachment. A browser must never show it as a page of the dashboard.
+mod database;
 
 use std::io::{self, Read};
 
@@ -7,6 +8,7 @@ use axum::extract::Path;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE, X_CONTENT_TYPE_OPTIONS};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
+use futures::stream::BoxStream;
 use futures::{Stream, StreamExt, stream};
 use minicloud_client::types::{ExportVolume, ListFiles, VolumeFile, VolumePath};
 use minicloud_core::filled;
@@ -15,9 +17,9 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::io::{StreamReader, SyncIoBridge};
 
-use super::super::State;
 use super::super::error::ApiError;
 use super::super::extract::Params;
+use super::super::{Context, State};
 use super::site::Site;
 use crate::worker::volumes::work::{Job, next_piece, pieces};
 
@@ -50,24 +52,21 @@ pub async fn download(
         .path
         .rsplit('/')
         .find(|name| !matches!(*name, "" | "."));
-    let request = filled!(ExportVolume {
-        path: part.path.clone(),
-        name: last.map(str::to_owned)
-    });
-    let mut stream = site.start(&api, Job::Export(request)).await?;
-    let first = site.checked(next_piece(&mut stream).await)?;
-    site.confirm(&api).await?;
+    let body = if !is_file {
+        Body::from_stream(archive(&api, &site, &part.path, last).await?)
+    } else if let Some(database) = database::export(&api, &site, &part.path).await? {
+        database
+    } else {
+        database::check_no_log(&api, &site, &part.path).await?;
+        Body::from_stream(only_file(archive(&api, &site, &part.path, last).await?))
+    };
     api.record(
         "volume download",
         &format!("{}:{}", site.volume.spec.name, part.path),
     )
     .await;
 
-    let archive = stream::iter([Ok(first)]).chain(pieces(stream));
-    let (body, extension) = match is_file {
-        true => (Body::from_stream(only_file(archive)), ""),
-        false => (Body::from_stream(archive), ".tar"),
-    };
+    let extension = if is_file { "" } else { ".tar" };
     let name = utf8_percent_encode(last.unwrap_or(&site.volume.spec.name), NON_ALPHANUMERIC);
     let headers = [
         (CONTENT_TYPE, "application/octet-stream".to_owned()),
@@ -78,6 +77,23 @@ pub async fn download(
         (X_CONTENT_TYPE_OPTIONS, "nosniff".to_owned()),
     ];
     Ok((headers, body).into_response())
+}
+
+/// `name` is the name of `path` in the archive.
+async fn archive(
+    api: &Context,
+    site: &Site,
+    path: &str,
+    name: Option<&str>,
+) -> Result<BoxStream<'static, io::Result<Bytes>>, ApiError> {
+    let request = filled!(ExportVolume {
+        path: path.to_owned(),
+        name: name.map(str::to_owned)
+    });
+    let mut stream = site.start(api, Job::Export(request)).await?;
+    let first = site.checked(next_piece(&mut stream).await)?;
+    site.confirm(api).await?;
+    Ok(stream::iter([Ok(first)]).chain(pieces(stream)).boxed())
 }
 
 /// Returns the content of the first entry. It ends with an error unless the archive is complete.

@@ -1,4 +1,6 @@
 //! Removes volumes, lists those whose data is still kept, and brings them back.
+use std::time::Duration;
+
 use axum::Json;
 use axum::extract::Path;
 use minicloud_client::types::{
@@ -72,8 +74,13 @@ pub async fn remove(
 )]
 pub async fn list(api: State) -> Result<Json<Vec<DeletedVolume>>, ApiError> {
     let state = api.read().await?;
-    let rows = state.deleted_volumes();
-    let mut deleted = Vec::from_iter(rows.filter_map(|(row, _)| kept(&state, row.id)));
+    let mut deleted = Vec::new();
+    for (row, _) in state.deleted_volumes() {
+        if let Some(mut volume) = kept(&state, row.id) {
+            volume.is_foreign = !api.owns(&state, Object::volume(row));
+            deleted.push(volume);
+        }
+    }
     deleted.sort_by_key(|volume| (volume.name.clone(), volume.deleted_at_ms));
     Ok(Json(deleted))
 }
@@ -106,6 +113,7 @@ pub async fn undelete(
     (undelete.volume, undelete.replaces) = (volume.id, request.force);
     undelete.name = request.name.unwrap_or_else(|| deletion.name.clone());
     let replaced = state.volume_named(&undelete.name).map(|row| row.id);
+    check_replaced(&undelete.name, replaced, request.replaces)?;
 
     let mut changed = ChangedVolume::default();
     let command = Command::ChangeCopies(CopiesCommand::Undelete(undelete));
@@ -155,6 +163,30 @@ pub async fn set_external(
     let index = api.change(Command::ChangeCopies(command)).await?.index;
     let warnings = Vec::new();
     Ok(Json(Changed { index, warnings }))
+}
+
+/// Fails if the caller has seen another volume with this name than the one that would be replaced.
+pub(super) fn check_replaced(
+    name: &str,
+    found: Option<VolumeId>,
+    expected: Option<VolumeId>,
+) -> Result<(), ApiError> {
+    if expected.is_none() || expected == found {
+        return Ok(());
+    }
+    Err(ApiError::conflict(format!(
+        "volume '{name:.100}' was replaced or removed meanwhile; look at it again, and retry"
+    )))
+}
+
+/// Returns how long the data of the volume would be kept after its removal or replacement.
+pub(in crate::api) fn time_kept(state: &ClusterState, volume: &Volume) -> Duration {
+    let has_data = volume.node.is_some() && !volume.is_filling;
+    let is_preview = state.preview_of(&volume.spec.name).is_some();
+    match has_data && !is_preview && not_kept(state, volume).is_none() {
+        true => state.volume_defaults().keep_deleted(),
+        false => Duration::ZERO,
+    }
 }
 
 /// Returns a warning if the removal of the volume deletes data only because a node is too old to keep it.

@@ -59,6 +59,7 @@ pub async fn restore(
         Some(old) => grants.check_object(&state, Object::volume(old)),
         None => grants.check_owns("volume", &name),
     })?;
+    removal::check_replaced(&name, old.map(|old| old.id), request.replaces)?;
     let source = source(&api, &state, &name, &request).await?;
     if !request.force {
         state.check_volume_unused(&name)?;

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use axum::Json;
 use axum::extract::Path;
 use minicloud_client::types::{CopyVolume, Created, SnapshotSummary};
+use minicloud_core::access::Object;
 use minicloud_core::copies::{Fill, Filled, SNAPSHOT_SEPARATOR, snapshot_name};
 use minicloud_core::time::Timestamp;
 
@@ -40,6 +41,7 @@ pub async fn list(api: State) -> Result<Json<Vec<SnapshotSummary>>, ApiError> {
         (snapshot.copies, snapshot.copies_in_sync) =
             (row.copies.copies, count_in_sync(&state, row));
         snapshot.is_complete = !row.is_filling;
+        snapshot.is_foreign = !api.owns(&state, Object::volume(row));
         snapshots.push(snapshot);
     }
     snapshots.sort_by_key(|snapshot| (snapshot.volume.clone(), snapshot.created_at_ms));
