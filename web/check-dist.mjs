@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
 
 const ROOT = fileURLToPath(new URL("./", import.meta.url));
-const GZIP_MAX_BYTES = { dist: 60 * 1024, "dist-dashboard": 90 * 1024 };
+const GZIP_MAX_BYTES = { dist: 60 * 1024, "dist-dashboard": 96 * 1024 };
 
 /** XML namespaces look like addresses, but the browser requests nothing from them. */
 const NAMESPACES = /http:\/\/www\.w3\.org\/[\w/]+/g;

@@ -52,8 +52,24 @@ export async function rolesLimitActions({ cluster, browser }) {
   assert.deepEqual(await actionsOf(page, "services", "coins_hasher"), ["Scale", "Update", "Roll back"]);
   assert.equal(await logTabs(page), 1);
 
+  await cluster.run("volume create foreign");
+  await visit(page, "volumes/foreign?tab=snapshots");
+  await see(page, "No snapshots yet");
+  assert.deepEqual(await page.locator("main [aria-haspopup=dialog]").allInnerTexts(), []);
+
   await withSessionOf(page).then((send) => send("DELETE", "/v1/dashboard/session"));
   await see(page, "Your session has ended");
+  await page.close();
+}
+
+export async function removedUserIsToldOnce({ cluster, browser }) {
+  const page = await browser.newPage();
+  await page.goto(await cluster.linkForUser("leaver", "--role viewer"));
+  await see(page, "leaver (viewer)");
+
+  await cluster.run("user rm leaver");
+  await see(page, "Your session has ended");
+  assert.equal((await fetch(new URL("/v1/overview", page.url()))).status, 401);
   await page.close();
 }
 

@@ -84,6 +84,17 @@ export async function drainAndActivate({ cluster, page }) {
   assert.equal((await cluster.inspect("node", node)).availability, "active");
 }
 
+export async function blockedDrainIsReported({ cluster, page }) {
+  await cluster.run("service create --name pinned --constraint node.hostname==node3 hasher");
+  await cluster.run("node update --detach --availability drain node3");
+  await visit(page, "nodes/node3");
+  await see(page, "Node node3 is drained, but still runs pinned.1");
+  await see(page, /^draining$/);
+
+  await cluster.run("node update --availability active node3");
+  await cluster.run("service rm pinned");
+}
+
 function focusedText(page) {
   return page.evaluate(() => document.activeElement.textContent);
 }

@@ -4,6 +4,7 @@
 
 import assert from "node:assert/strict";
 import { button, checkAccessibility, see, visit } from "./browser.mjs";
+import { until } from "./cluster.mjs";
 
 export async function tenThousandTasksArePaged({ cluster, page }) {
   await cluster.run("service create --detach --name many --replicas 10000 --constraint node.labels.x==y hasher");
@@ -22,6 +23,23 @@ export async function tenThousandTasksArePaged({ cluster, page }) {
   await see(page, /^many\.7777$/);
 }
 
+export async function lostNodeLeavesGaps({ cluster, page }) {
+  await cluster.run("service create --name everywhere --mode global redis");
+  cluster.suspend(3);
+  await visit(page, "nodes/node3?tab=tasks&ended=yes&search=everywhere");
+  await see(page.getByRole("table"), "lost with its node");
+  await page.getByRole("link", { name: /^everywhere/ }).click();
+  await see(page.getByRole("region", { name: "Explanation" }), /was lost with its node node3|node3, which is down/);
+
+  await visit(page, "nodes/node3");
+  await see(page, "gets no new tasks");
+
+  await visit(page, "services/everywhere?tab=logs&until=2020-01-01T00:00:00Z&search=nothing");
+  await see(page.getByRole("alert"), /This range is incomplete.*node3/);
+  cluster.resume();
+  await until("node3 is back", async () => (await cluster.inspect("node", "node3")).status === "ready");
+}
+
 export async function lostClusterIsReported({ cluster, page }) {
   await visit(page, "nodes");
   await see(page, /^Live$/);
@@ -33,6 +51,7 @@ export async function lostClusterIsReported({ cluster, page }) {
   cluster.suspend(1);
   await see(page.getByRole("alert"), "The connection to the cluster is lost.");
   await see(page.getByRole("alert"), "The data below is old");
+  await see(page.getByRole("alert"), /The manager node1 has served it.*minicloud dashboard on node2 or node3/);
   await see(page.getByRole("table"), "node3");
   await checkAccessibility(page);
 

@@ -9,6 +9,8 @@ import { Browser } from "./browser.mjs";
 import { Cluster } from "./cluster.mjs";
 import { startProvider } from "./provider.mjs";
 import { runSteps } from "./steps.mjs";
+import * as complete from "./work/complete.mjs";
+import * as once from "./work/once.mjs";
 import * as people from "./work/people.mjs";
 import * as previews from "./work/previews.mjs";
 import * as services from "./work/services.mjs";
@@ -33,6 +35,24 @@ const STEPS = [
   people.usersChange,
   people.rulesGiveAndTakeAccess,
   people.auditNamesThePerson,
+  once.doubleClickWritesOnce,
+  once.longReturningCountsChanges,
+  once.databaseDownloadHasAllCommits,
+  once.changedJobGetsSnapshot,
+  once.variableKeepsItsLines,
+  once.changedServiceIsRefused,
+  once.routesAreNotTakenOver,
+  once.secretLeavesOnlyOnePath,
+  once.changedSecretOutlivesDeploy,
+  once.cancelNamesItsDeployment,
+  once.restoreGoesOnVisibly,
+  once.replacementSaysWhatIsLost,
+  once.offlineLogoutSaysSo,
+  complete.rollbackShowsItsPlan,
+  complete.logSearchAndDownloadAgree,
+  complete.changesSayWhatIsNotKept,
+  complete.failedStackHasHistory,
+  complete.snapshotsOutliveTheirVolume,
   services.downloadHasAllLines,
   volumes.backupOffersRestore,
   people.restrictionReplacesViews,

@@ -5,9 +5,9 @@
 import type { ComponentType } from "preact";
 import { useErrorBoundary, useLayoutEffect, useRef } from "preact/hooks";
 import { OpenDialog } from "./actions/modal";
-import { Notice } from "./actions/notice";
+import { Notice, notifyFailure } from "./actions/notice";
 import type { Preview } from "./api/deployments";
-import { logOut } from "./api/request";
+import { asApiError, logOut } from "./api/request";
 import type { Overview, Role } from "./api/types";
 import { useAddress } from "./hooks/browser";
 import { ClusterContext } from "./hooks/cluster";
@@ -100,7 +100,7 @@ export function Shell() {
           <span class="status-dot" aria-hidden="true" />
           {error !== null ? "Offline" : { lost: "No quorum", connecting: "Connecting", live: "Live" }[connection]}
         </p>
-        <button type="button" onClick={logOut}>
+        <button type="button" onClick={leave}>
           Log out
         </button>
       </header>
@@ -110,8 +110,8 @@ export function Shell() {
         <ClusterContext.Provider value={data}>
           <PreviewsContext.Provider value={previews}>
             {data === null ? <Heading title="Connecting…" /> : <View key={path} {...address} />}
+            <OpenDialog key={path} />
           </PreviewsContext.Provider>
-          <OpenDialog key={path} />
         </ClusterContext.Provider>
         <Notice />
       </main>
@@ -124,6 +124,13 @@ export function Shell() {
       )}
     </>
   );
+}
+
+function leave(): void {
+  logOut().catch((caught: unknown) => {
+    const { status, message } = asApiError(caught);
+    if (status !== 401) notifyFailure(`Your session could not be ended: ${message}. You are still logged in.`);
+  });
 }
 
 function View({ section, name }: Address) {

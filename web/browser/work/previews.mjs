@@ -73,10 +73,12 @@ export async function previewIsChangedAndRemoved({ cluster, page }) {
   await page.getByRole("link", { name: "1 preview" }).click();
   await see(page, "shop-pr-1.previews.localhost");
   await checkAccessibility(page);
+  const listedLink = await page.getByRole("link", { name: "shop-pr-1.previews.localhost" }).getAttribute("href");
 
   await page.getByRole("link", { name: "shop-pr-1", exact: true }).click();
   const link = page.locator(".facts .command code");
   const before = await link.innerText();
+  assert.equal(listedLink, before);
   await checkAccessibility(page);
 
   await open(page, "Change shop-pr-1", { "Expires after": "50h", "Replace the link": true });
@@ -89,6 +91,7 @@ export async function previewIsChangedAndRemoved({ cluster, page }) {
   await see(await open(page, "Remove shop-pr-1"), "cannot be brought back");
   assert.equal(await commandOf(page), "minicloud preview rm shop-pr-1");
   await confirm(page, "Remove");
+  await page.waitForURL(/stacks\/shop\?tab=previews/);
   await until("the preview is gone", async () => !(await listed()));
   assert.doesNotMatch(await cluster.run("volume ls --deleted"), /shop-pr-1/);
 }

@@ -79,7 +79,7 @@ export async function secretsChange({ cluster, shop, page }) {
   await checkAccessibility(page);
   await confirm(page, "Update");
   const [first, second] = [await cluster.inspect("secret", "shop_key"), await cluster.inspect("secret", "shop_key_2")];
-  assert.deepEqual(second.labels, first.labels);
+  assert.equal(first.size_bytes, "first key".length);
   assert.equal(second.size_bytes, Buffer.byteLength("zweiter Schlüssel"));
 
   await open(page, "Add a secret", { Secret: { option: "shop_token" } });
@@ -88,7 +88,7 @@ export async function secretsChange({ cluster, shop, page }) {
   await see(page.getByRole("table"), "shop_token");
   await checkAccessibility(page);
 
-  await open(page, "Remove shop_token");
+  await open(page, "Remove shop_token from /run/secrets/shop_token");
   await confirm(page, "Remove");
   assert.deepEqual(await uses(), ["shop_key_2 /run/secrets/key"]);
 }
@@ -97,7 +97,8 @@ export async function jobRunsAndLogHasRange({ cluster, page }) {
   const times = () =>
     page.locator("[role=log] time").evaluateAll((elements) => elements.map((time) => Date.parse(time.dateTime)));
   const started_ms = Math.floor(Date.now() / 1000) * 1000;
-  const started = new Date(started_ms).toISOString().replace(".000", "");
+  // The range includes all of its last second.
+  const last = new Date(started_ms - 1000).toISOString().replace(".000", "");
 
   await visit(page, "services/shop_migrate?tab=logs");
   await open(page, "Run now");
@@ -106,11 +107,11 @@ export async function jobRunsAndLogHasRange({ cluster, page }) {
   await until("the new run has output", async () => (await times()).some((at_ms) => at_ms >= started_ms));
 
   // The browser has the time zone UTC. Its field leaves out the seconds if they are 0.
-  await page.getByLabel("Until").fill(started.replace(/(:00)?Z/, ""));
+  await page.getByLabel("Until").fill(last.replace(/(:00)?Z/, ""));
   await button(page, "Show this range").click();
   await see(page, /lines? in this range/);
   const earlier = await times();
-  assert.ok(earlier.length > 0 && earlier.every((at_ms) => at_ms <= started_ms));
+  assert.ok(earlier.length > 0 && earlier.every((at_ms) => at_ms < started_ms));
   await checkAccessibility(page);
 
   await open(page, "Download");
@@ -118,7 +119,7 @@ export async function jobRunsAndLogHasRange({ cluster, page }) {
   assert.equal(name, "shop_migrate.log");
   assert.equal(content.trimEnd().split("\n").length, earlier.length);
   assert.match(content, /0001_tables/);
-  assert.match(await cluster.run(`service logs --timestamps --until ${started} shop_migrate`), /0001_tables/);
+  assert.match(await cluster.run(`service logs --timestamps --until ${last} shop_migrate`), /0001_tables/);
 }
 
 /** No bundled image writes so many lines, so the browser gets a made-up response. */

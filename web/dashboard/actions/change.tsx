@@ -1,5 +1,5 @@
 /**
- * The frame of all dialogs that change a service. It warns if the next deployment would undo the change.
+ * The frame of all dialogs that change a service. It warns if the change runs a job, or if a deployment would undo it.
  */
 
 import type { Service } from "../api/types";
@@ -12,10 +12,24 @@ export interface ServiceProps {
 
 export const LOADING = { reason: "Loading the settings…" };
 
-export function ChangeDialog({ service, children, ...action }: ServiceProps & ActionProps) {
+interface Props extends ServiceProps, ActionProps {
+  /** Whether the change leaves the settings of the tasks as they are. */
+  keepsTasks?: boolean;
+}
+
+export function ChangeDialog({ service, keepsTasks, children, ...action }: Props) {
+  const { name, runs_once, snapshots } = service;
   return (
     <ActionDialog {...action}>
       {children}
+      {runs_once && !keepsTasks && (
+        <Caution>
+          This change runs {name} again at once.{" "}
+          {snapshots.length > 0
+            ? `Before that, the cluster takes a snapshot of ${snapshots.join(", ")}.`
+            : "No volume gets a snapshot before that."}
+        </Caution>
+      )}
       {service.stack !== null && (
         <Caution>
           The next <code>minicloud deploy</code> of {service.stack} undoes this change, unless you also make it in the

@@ -1,6 +1,9 @@
 /**
  * The confirmation of an action. It shows the role and the command that does the same, sends the request, and reports
  * the result.
+ *
+ * A request that was sent cannot be taken back. The dialog then offers Close in place of Cancel, and `Notice` shows
+ * that the action goes on.
  */
 
 import type { ComponentChildren } from "preact";
@@ -14,7 +17,8 @@ import type { Download, Incomplete, Plan } from "../logic/plans";
 import { Restriction, SameCommand } from "../parts/access";
 import { Prose } from "../parts/text";
 import { Buttons, Modal } from "./modal";
-import { notify } from "./notice";
+import { notify, notifyFailure } from "./notice";
+import { runOnce, useRunning } from "./running";
 
 interface Frame {
   title: string;
@@ -29,7 +33,7 @@ export interface ActionProps extends Frame {
   /** The text of the button that confirms. */
   verb: string;
   /** The notice after the cluster has accepted the change. */
-  done: string;
+  done: string | ((outcome: Outcome) => string);
   plan: Plan | Incomplete;
   /** Whether the action removes or replaces something. */
   isDestructive?: boolean;
@@ -43,7 +47,8 @@ export function ActionDialog({ done, plan, onDone, ...frame }: ActionProps) {
     try {
       const first = await change(plan);
       const outcome = plan.next ? await change(plan.next(first)) : first;
-      notify([done, ...(outcome.warnings ?? []).map(sentence)].join(" "));
+      const text = typeof done === "string" ? done : done(outcome);
+      notify([text, ...(outcome.warnings ?? []).map(sentence)].join(" "));
       onDone?.(outcome);
     } finally {
       refresh();
@@ -51,7 +56,7 @@ export function ActionDialog({ done, plan, onDone, ...frame }: ActionProps) {
   }
 
   const doubt = " The change may have been made; check before you repeat it.";
-  return <Confirmation {...frame} plan={plan} busy="Sending…" doubt={doubt} perform={perform} />;
+  return <Confirmation {...frame} plan={plan} busy="Sending…" whileBusy="Close" doubt={doubt} perform={perform} />;
 }
 
 /** Closing the dialog ends the download. */
@@ -67,12 +72,24 @@ export function DownloadDialog({
     download(plan, ending.signal).catch((error: unknown) => {
       if (!ending.signal.aborted) throw error;
     });
-  return <Confirmation {...frame} plan={plan} verb="Download" busy="Downloading…" doubt="" perform={perform} />;
+  return (
+    <Confirmation
+      {...frame}
+      plan={plan}
+      verb="Download"
+      busy="Downloading…"
+      whileBusy="Cancel"
+      doubt=""
+      perform={perform}
+    />
+  );
 }
 
 interface ConfirmationProps extends Frame, Pick<ActionProps, "verb" | "isDestructive"> {
   plan: { command: string } | Incomplete;
   busy: string;
+  /** What closing the dialog does to the action. */
+  whileBusy: "Cancel" | "Close";
   /** Follows a failure that leaves the result unknown. */
   doubt: string;
   perform(): Promise<void>;
@@ -82,25 +99,25 @@ function Confirmation(props: ConfirmationProps) {
   const { title, verb, busy, doubt, plan, perform, needs = "deployer", isSensitive, isDestructive, children } = props;
   const { restriction } = useCluster();
   const form = useRef<HTMLFormElement>(null);
-  const [isSending, setSending] = useState(false);
+  const isSending = useRunning().includes(title);
+  const isDone = useRef(false);
   const [failure, setFailure] = useState<string | null>(null);
 
   async function submit(): Promise<void> {
-    if (isSending || "reason" in plan) return;
+    if (isDone.current || "reason" in plan) return;
 
     const dialog = form.current?.closest("dialog");
-    setSending(true);
     setFailure(null);
     try {
       await perform();
+      isDone.current = true;
       dialog?.close();
     } catch (caught) {
       const error = asApiError(caught);
       const text = sentence(error.message) + (error.isTemporary ? doubt : "");
       if (dialog?.open && dialog.isConnected) setFailure(text);
-      else notify(text);
+      else notifyFailure(`${title}: ${text}`);
     }
-    setSending(false);
   }
 
   if (isSensitive && restriction !== undefined) {
@@ -112,7 +129,7 @@ function Confirmation(props: ConfirmationProps) {
     );
   }
   return (
-    <Modal title={title} form={form} onSubmit={submit}>
+    <Modal title={title} form={form} onSubmit={() => runOnce(title, submit)}>
       {children}
       <SameCommand plan={plan} needs={needs} />
       {failure !== null && (
@@ -120,7 +137,7 @@ function Confirmation(props: ConfirmationProps) {
           <Prose text={failure} />
         </p>
       )}
-      <Buttons close="Cancel">
+      <Buttons close={isSending ? props.whileBusy : "Cancel"}>
         <button
           type="submit"
           class={isDestructive ? "primary danger" : "primary"}

@@ -13,6 +13,10 @@ export function openDialog(dialog: VNode): void {
   current.set({ key: nextKey++, dialog });
 }
 
+export function useIsDialogOpen(): boolean {
+  return useStore(current) !== null;
+}
+
 /** `subject` tells screen readers which row the button belongs to. The child is the dialog. */
 export function Action({ text, subject, children }: { text: string; subject?: string; children: VNode }) {
   const label = subject === undefined ? undefined : `${text} ${subject}`;

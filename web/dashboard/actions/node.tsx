@@ -24,9 +24,12 @@ export function NodeActions({ node }: { node: ClusterNode }) {
         title={`Drain ${name}`}
         verb="Drain"
         done={`Draining ${name}.`}
-        plan={planAvailability(name, "drain")}
+        plan={planAvailability({ id: node.id, name }, "drain")}
       >
-        <p>The tasks of this node move to other nodes, and it gets no new ones. It stays in the cluster.</p>
+        <p>
+          The node gets no new tasks, and stays in the cluster. Its tasks move to other nodes. A task that no other node
+          can run stays here.
+        </p>
         <div class="field">
           <span>Forecast without this node</span>
           <NodeForecast node={name} cause="drain" />
@@ -41,7 +44,7 @@ export function NodeActions({ node }: { node: ClusterNode }) {
         title={`Activate ${name}`}
         verb="Activate"
         done={`Activated ${name}.`}
-        plan={planAvailability(name, "active")}
+        plan={planAvailability({ id: node.id, name }, "active")}
       >
         <p>The node gets new tasks again. Tasks that run on other nodes stay there.</p>
       </ActionDialog>

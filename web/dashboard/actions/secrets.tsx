@@ -4,7 +4,7 @@
 
 import type { Secret } from "../api/data";
 import type { SecretUse } from "../api/details";
-import { useEdit } from "../hooks/edit";
+import { useEdit, useShown, type Shown } from "../hooks/edit";
 import { useRead } from "../hooks/poll";
 import { planSecret, planSecretAdd, planSecretChange, planSecretRemoval } from "../logic/plans/secrets";
 import { LinesField, SelectField, TextField } from "../parts/fields";
@@ -32,51 +32,61 @@ export function NewSecretDialog() {
 
 export function AddSecretDialog({ service }: ServiceProps) {
   const { data, error } = useRead<Secret[]>("/v1/secrets");
-  const [{ source, target }, bind] = useEdit({ source: "", target: "" });
+  const shown = useShown(service);
+  const [edit, bind] = useEdit({ source: "", target: "" });
   const options = (data ?? []).map(({ name }) => [name, name] as const);
 
-  const plan = planSecretAdd(service.name, source, target);
+  const plan = shown.detail === null ? LOADING : planSecretAdd(shown.target, usesOf(shown), edit);
   return (
     <ChangeDialog {...updating({ service })} title={`Add a secret to ${service.name}`} plan={plan} isSensitive>
-      <Failure error={error} />
+      <Failure error={error ?? shown.error} />
       <SelectField label="Secret" options={[["", "Choose…"], ...options]} {...bind("source")} />
-      <TextField label="Path in the task" placeholder={`/run/secrets/${source || "NAME"}`} {...bind("target")} />
+      <TextField label="Path in the task" placeholder={`/run/secrets/${edit.source || "NAME"}`} {...bind("target")} />
     </ChangeDialog>
   );
 }
 
-/** `uses` are all places at which the service has the secret `name`. */
-export function ChangeSecretDialog({ service, name, uses }: ServiceProps & { name: string; uses: SecretUse[] }) {
+export function ChangeSecretDialog({ service, use: { id, name } }: ServiceProps & { use: SecretUse }) {
+  const shown = useShown(service);
+  const uses = usesOf(shown).filter((use) => use.id === id);
   const { data, error } = useRead<Secret[]>("/v1/secrets");
   const [{ content }, bind] = useEdit({ content: "" });
 
-  const plan = data === null ? LOADING : planSecretChange(service.name, uses, data, content);
+  const plan = data === null || shown.detail === null ? LOADING : planSecretChange(shown.target, uses, data, content);
   return (
     <ChangeDialog {...updating({ service })} title={`Change ${name}`} plan={plan} isSensitive>
-      <Failure error={error} />
+      <Failure error={error ?? shown.error} />
       <LinesField label="New content" {...bind("content")} />
       <p class="muted">
-        The content becomes a new secret, which new tasks of {service.name} get at the same path. Other services keep
-        the old one.
+        The content becomes a new secret, which new tasks of {service.name} get at{" "}
+        {uses.map(({ target }) => target).join(" and ")}. Other services keep the old one. The new secret stays until
+        somebody removes it.
       </p>
     </ChangeDialog>
   );
 }
 
-export function RemoveSecretDialog({ service, name }: ServiceProps & { name: string }) {
-  const plan = planSecretRemoval(service.name, name);
+export function RemoveSecretDialog({ service, use }: ServiceProps & { use: SecretUse }) {
+  const shown = useShown(service);
+  const plan = shown.detail === null ? LOADING : planSecretRemoval(shown.target, usesOf(shown), use);
   return (
     <ChangeDialog
       {...updating({ service })}
-      title={`Remove ${name}`}
+      title={`Remove ${use.name}`}
       verb="Remove"
       plan={plan}
       isSensitive
       isDestructive
     >
+      <Failure error={shown.error} />
       <p>
-        The tasks of {service.name} are replaced by ones that cannot read this secret. The cluster keeps the secret.
+        The tasks of {service.name} are replaced by ones without <code>{use.target}</code>. The cluster keeps the
+        secret.
       </p>
     </ChangeDialog>
   );
+}
+
+function usesOf({ detail }: Shown): SecretUse[] {
+  return detail?.spec.task.secrets ?? [];
 }

@@ -3,17 +3,15 @@
  */
 
 import { useState } from "preact/hooks";
-import type { ServiceDetail } from "../api/details";
-import { usePoll } from "../hooks/poll";
-import { apiPath } from "../logic/address";
-import { differences, type Difference } from "../logic/differences";
+import { useShown } from "../hooks/edit";
+import { differences, readable, type Difference } from "../logic/differences";
 import { printable } from "../logic/lines";
 import { planRollback, planScale } from "../logic/plans";
 import { planRun } from "../logic/plans/settings";
 import { count, NONE, plural } from "../logic/units";
 import { Failure } from "../parts/page";
 import { Table, type Column } from "../parts/table";
-import { ChangeDialog, type ServiceProps } from "./change";
+import { ChangeDialog, LOADING, type ServiceProps } from "./change";
 import { ActionDialog } from "./dialog";
 import { Action } from "./modal";
 import { UpdateDialog } from "./update";
@@ -51,9 +49,9 @@ export function ServiceActions({ service }: ServiceProps) {
   );
 }
 
-function RunDialog({ service: { name, schedule } }: ServiceProps) {
+function RunDialog({ service: { id, name, schedule } }: ServiceProps) {
   return (
-    <ActionDialog title={`Run ${name}`} verb="Run" done={`Started a run of ${name}.`} plan={planRun(name)}>
+    <ActionDialog title={`Run ${name}`} verb="Run" done={`Started a run of ${name}.`} plan={planRun({ id, name })}>
       <p>The job runs once with its current settings. {schedule && "Its schedule does not change."}</p>
     </ActionDialog>
   );
@@ -63,9 +61,10 @@ function ScaleDialog({ service }: ServiceProps) {
   const { name, job, replicas_running, replicas_desired } = service;
   const [input, setInput] = useState(String(job?.total ?? replicas_desired));
   const done = `Scaling ${name} to ${plural(Number(input), "replica")}.`;
+  const plan = planScale(service, input);
 
   return (
-    <ChangeDialog service={service} title={`Scale ${name}`} verb="Scale" done={done} plan={planScale(name, input)}>
+    <ChangeDialog service={service} title={`Scale ${name}`} verb="Scale" done={done} plan={plan} keepsTasks>
       <label class="field">
         <span>Replicas</span>
         <input
@@ -79,6 +78,9 @@ function ScaleDialog({ service }: ServiceProps) {
       <p class="muted">
         Running now: {count(replicas_running)} of {plural(replicas_desired, "task")}.{" "}
         {input !== "" && Number(input) === 0 && <strong>With 0 replicas, the service stops.</strong>}
+        {service.runs_once && Number(input) > (job?.total ?? replicas_desired) && (
+          <strong>Each further replica runs {name} again at once, without a snapshot.</strong>
+        )}
       </p>
     </ChangeDialog>
   );
@@ -86,8 +88,8 @@ function ScaleDialog({ service }: ServiceProps) {
 
 function RollbackDialog({ service }: ServiceProps) {
   const { name } = service;
-  const { data, error } = usePoll<ServiceDetail>(apiPath("services", name));
-  const changes = data?.previous_spec ? differences(data.spec, data.previous_spec) : [];
+  const { detail, target, error } = useShown(service);
+  const changes = detail?.previous_spec ? differences(detail.spec, detail.previous_spec).map(readable) : [];
 
   return (
     <ChangeDialog
@@ -95,7 +97,7 @@ function RollbackDialog({ service }: ServiceProps) {
       title={`Roll back ${name}`}
       verb="Roll back"
       done={`Rolling back ${name}.`}
-      plan={planRollback(name)}
+      plan={detail === null ? LOADING : planRollback(target)}
     >
       <p>The service returns to the settings that it had before its last change.</p>
       <Failure error={error} />

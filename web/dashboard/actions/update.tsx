@@ -2,9 +2,10 @@
  * The dialogs that change the image, the variables, the routes and the limits of a service.
  */
 
+import type { Service } from "../api/types";
 import { useCluster } from "../hooks/cluster";
-import { useEdit, useFirstSpec } from "../hooks/edit";
-import { planUpdate, type Edit } from "../logic/plans";
+import { useEdit, useShown } from "../hooks/edit";
+import { planUpdate, type Edit, type Target } from "../logic/plans";
 import { LIMITS, limitTexts, planLimits, planRoutes, splitRoute, type RouteParts } from "../logic/plans/settings";
 import { Restriction } from "../parts/access";
 import { Check, PairsField, TextField } from "../parts/fields";
@@ -16,14 +17,15 @@ const NO_RESOURCES = { limit_memory_bytes: 0, limit_cpu_millis: 0, reserve_memor
 /** A restricted session can only replace the tasks. */
 export function UpdateDialog({ service }: ServiceProps) {
   const { restriction } = useCluster();
-  const { spec, error } = useFirstSpec(service.name);
+  const { detail, target, error } = useShown(service);
+  const spec = detail?.spec ?? null;
   const [edit, bind] = useEdit<Edit>({
     image: spec?.task.image.name ?? service.image,
     variables: Object.entries(spec?.task.env ?? {}),
     force: false,
   });
 
-  const plan = spec === null ? LOADING : planUpdate(service.name, spec.task, edit);
+  const plan = spec === null ? LOADING : planUpdate(unlessScaling(service, target), spec.task, edit);
   return (
     <ChangeDialog {...updating({ service })} title={`Update ${service.name}`} plan={plan}>
       <Failure error={error} />
@@ -34,6 +36,7 @@ export function UpdateDialog({ service }: ServiceProps) {
           noun="variable"
           titles={["Name", "Value"]}
           placeholders={["NAME", "value"]}
+          hasLines
           {...bind("variables")}
         />
       )}
@@ -43,13 +46,22 @@ export function UpdateDialog({ service }: ServiceProps) {
 }
 
 export function RoutesDialog({ service }: ServiceProps) {
-  const { spec, error } = useFirstSpec(service.name);
+  const { detail, target, error } = useShown(service);
+  const spec = detail?.spec ?? null;
   const before = spec?.routes ?? [];
   const [{ rows }, bind] = useEdit<{ rows: readonly RouteParts[] }>({ rows: before.map(splitRoute) });
+  // Only a service with a weight gets requests for a route that another one has too.
+  const taken = useCluster().routes.filter((route) => route.service !== service.name && !service.weight);
 
-  const plan = spec === null ? LOADING : planRoutes(service.name, before, rows);
+  const plan = spec === null ? LOADING : planRoutes(target, before, rows, taken);
   return (
-    <ChangeDialog {...updating({ service })} title={`Routes of ${service.name}`} plan={plan} isSensitive>
+    <ChangeDialog
+      {...updating({ service })}
+      title={`Routes of ${service.name}`}
+      plan={plan}
+      keepsTasks={before.length > 0}
+      isSensitive
+    >
       <Failure error={error} />
       {spec !== null && (
         <PairsField
@@ -69,10 +81,11 @@ export function RoutesDialog({ service }: ServiceProps) {
 }
 
 export function LimitsDialog({ service }: ServiceProps) {
-  const { spec, error } = useFirstSpec(service.name);
+  const { detail, target, error } = useShown(service);
+  const spec = detail?.spec ?? null;
   const [texts, bind] = useEdit(limitTexts(spec?.task.resources ?? NO_RESOURCES));
 
-  const plan = spec === null ? LOADING : planLimits(service.name, spec.task.resources, texts);
+  const plan = spec === null ? LOADING : planLimits(unlessScaling(service, target), spec.task.resources, texts);
   return (
     <ChangeDialog {...updating({ service })} title={`Limits of ${service.name}`} plan={plan}>
       <Failure error={error} />
@@ -88,4 +101,9 @@ export function LimitsDialog({ service }: ServiceProps) {
 
 export function updating({ service }: ServiceProps) {
   return { service, verb: "Update", done: `Updating ${service.name}.` };
+}
+
+/** The autoscaler can make a new version at any time. A request with only the changed values does not undo its work. */
+function unlessScaling({ id, name, autoscale }: Service, target: Target): Target {
+  return autoscale === undefined ? target : { id, name };
 }

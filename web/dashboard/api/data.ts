@@ -22,6 +22,7 @@ export interface Snapshot {
   copies: number;
   copies_in_sync: number;
   is_complete: boolean;
+  is_foreign?: boolean;
 }
 
 export interface Backup {
@@ -39,6 +40,12 @@ export interface DeletedVolume {
   node: string | null;
   deleted_at_ms: number;
   expires_at_ms: number;
+  is_foreign?: boolean;
+}
+
+export interface RestoredVolume {
+  /** The volume is as it was at this time. */
+  at_ms: number;
 }
 
 export interface Secret {

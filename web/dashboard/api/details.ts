@@ -11,6 +11,7 @@ export interface Task {
   service: string;
   image: string;
   node: string | null;
+  node_id?: string | null;
   desired_state: string;
   current_state: string;
   error: string;
@@ -67,6 +68,8 @@ export interface ServiceDetail {
   previous_spec: ServiceSpec | null;
   vips: { network: string; address: string | null }[];
   urls: string[];
+  route_warnings?: string[];
+  version: number;
   runs?: { history: Run[] };
   created_at_ms: number;
   updated_at_ms: number;

@@ -3,7 +3,7 @@
  */
 
 import { DOWNLOAD_BYTES_MAX, DOWNLOAD_LINK_LIFE_MS } from "../limits";
-import { formatLine, type LogFilter, matches } from "../logic/log-range";
+import { formatLine, isWarning, matches, type LogFilter } from "../logic/log-range";
 import type { Download } from "../logic/plans";
 import { bytes } from "../logic/units";
 import type { LogLine } from "./details";
@@ -22,12 +22,17 @@ export async function downloadFile({ path, fileName }: Download, signal: AbortSi
   save(fileName, parts);
 }
 
-export async function downloadLog({ path, fileName }: Download, filter: LogFilter, signal: AbortSignal): Promise<void> {
+/** Returns the warnings about missing lines, which the file has too. */
+export async function downloadLog(
+  { path, fileName }: Download,
+  filter: LogFilter,
+  signal: AbortSignal,
+): Promise<string[]> {
   const lines: LogLine[] = [];
   let size_bytes = 0;
   for await (const batch of await stream(path, signal)) {
     for (const line of batch as LogLine[]) {
-      if (!matches(line, filter)) continue;
+      if (!isWarning(line) && !matches(line, filter)) continue;
 
       size_bytes += line.text.length;
       lines.push(line);
@@ -35,6 +40,7 @@ export async function downloadLog({ path, fileName }: Download, filter: LogFilte
     checkSize(size_bytes);
   }
   save(fileName, lines.sort((a, b) => a.at_ms - b.at_ms).map(formatLine));
+  return lines.filter(isWarning).map(({ text }) => text);
 }
 
 function checkSize(size_bytes: number): void {

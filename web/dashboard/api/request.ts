@@ -3,7 +3,7 @@
  */
 
 import { ACTION_TIMEOUT_MS, READ_TIMEOUT_MS } from "../limits";
-import { splitLines } from "../logic/lines";
+import { plainError, splitLines } from "../logic/lines";
 import { endSession, session, SESSION_PATH } from "./session";
 
 export class ApiError extends Error {
@@ -48,10 +48,10 @@ export async function stream(path: string, signal: AbortSignal): Promise<AsyncGe
   return valuesOf(await send(path, { signal }));
 }
 
+/** Fails, and keeps the token for another try, unless the cluster has ended the session. */
 export async function logOut(): Promise<void> {
   const current = session.get();
-  // The browser forgets the token even if the cluster cannot be reached.
-  await send(SESSION_PATH, { method: "DELETE", signal: AbortSignal.timeout(READ_TIMEOUT_MS) }).catch(() => null);
+  await send(SESSION_PATH, { method: "DELETE", signal: AbortSignal.timeout(READ_TIMEOUT_MS) });
   if (current.kind === "active") endSession(current.token, "logged-out");
 }
 
@@ -76,7 +76,10 @@ export async function send(path: string, init: RequestInit): Promise<Response> {
 
   if (response.status === 401) endSession(current.token, "ended");
   const body = (await response.json().catch(() => null)) as { error?: string } | null;
-  throw new ApiError(response.status, body?.error ?? `the node answered with the status ${response.status}`);
+  throw new ApiError(
+    response.status,
+    plainError(body?.error ?? `the node answered with the status ${response.status}`),
+  );
 }
 
 async function* valuesOf(response: Response): AsyncGenerator<unknown[]> {

@@ -2,6 +2,8 @@
  * The response of `GET /v1/overview`. The Rust types are in `host/client/src/types/overview.rs`.
  */
 
+import type { DeploymentState } from "./deployments";
+
 export type Severity = "ok" | "warning" | "problem";
 export type Role = "viewer" | "deployer" | "administrator";
 export type Labels = Record<string, string>;
@@ -16,12 +18,21 @@ export interface Overview {
   restriction?: string;
   nodes: ClusterNode[];
   services: Service[];
+  /** The stacks that have a history, also those without services. */
+  stacks: Stack[];
   calls: Call[];
   bottleneck: string | null;
   volumes: Volume[];
   routes: Route[];
   certificates: Certificate[];
   problems: Problem[];
+}
+
+export interface Stack {
+  name: string;
+  /** The state of its newest deployment. */
+  state: DeploymentState;
+  is_own: boolean;
 }
 
 export interface Problem {
@@ -70,6 +81,13 @@ export interface Service {
   can_roll_back: boolean;
   is_own: boolean;
   is_database: boolean;
+  /** Whether a change of its tasks runs it again, as for a migration. */
+  runs_once: boolean;
+  /** The volumes that get a snapshot before such a change. */
+  snapshots: string[];
+  secrets: string[];
+  /** Its share of the routes that it has in common with other services. */
+  weight?: number | null;
   traffic: Traffic;
   requests_queued: number;
   cores_used: number;
@@ -123,8 +141,11 @@ export interface Volume {
   copies: number;
   copies_in_sync: number;
   is_incomplete: boolean;
-  /** Only the overview has this. */
+  /** Only the overview has this and the next two. */
   used_bytes?: number | null;
+  is_own?: boolean;
+  /** How long its data would be kept if it were replaced. */
+  kept_ms?: number;
   copy_details: VolumeCopy[];
 }
 

@@ -3,9 +3,11 @@
  */
 
 import { useRef, useState } from "preact/hooks";
-import type { ServiceDetail, ServiceSpec } from "../api/details";
+import type { ServiceDetail } from "../api/details";
 import type { ApiError } from "../api/request";
+import type { Service } from "../api/types";
 import { apiPath } from "../logic/address";
+import type { Target } from "../logic/plans";
 import { useRead } from "./poll";
 
 export interface Bound<T> {
@@ -26,9 +28,18 @@ export function useEdit<T extends object>(initial: T): [T, Bind<T>] {
   return [edit, bind];
 }
 
-/** A form is compared with the first response, so that it does not undo what somebody else changes meanwhile. */
-export function useFirstSpec(service: string): { spec: ServiceSpec | null; error: ApiError | null } {
-  const { data, error } = useRead<ServiceDetail>(apiPath("services", service));
-  const first = useRef<ServiceSpec | null>(null);
-  return { spec: (first.current ??= data?.spec ?? null), error };
+export interface Shown {
+  /** `null` until the manager has answered. */
+  detail: ServiceDetail | null;
+  /** Names the version of `detail`. */
+  target: Target;
+  error: ApiError | null;
+}
+
+/** A dialog keeps the first response, and its request is refused if somebody else changes the service meanwhile. */
+export function useShown({ id, name }: Service): Shown {
+  const { data, error } = useRead<ServiceDetail>(apiPath("services", id));
+  const first = useRef<ServiceDetail | null>(null);
+  const detail = (first.current ??= data);
+  return { detail, target: { id, name, ...(detail && { version: detail.version }) }, error };
 }

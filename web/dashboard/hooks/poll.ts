@@ -23,6 +23,11 @@ export function refresh(): void {
   refreshes.set(refreshes.get() + 1);
 }
 
+/** Changes at each `refresh`. */
+export function useRefreshes(): number {
+  return useStore(refreshes);
+}
+
 /** Reads costly data once, and again at each `refresh`. */
 export function useRead<T>(path: string): Polled<T> {
   return usePoll<T>(path, null);
@@ -31,7 +36,7 @@ export function useRead<T>(path: string): Polled<T> {
 export function usePoll<T>(path: string, interval_ms: number | null = POLL_INTERVAL_MS): Polled<T> {
   const [polled, setPolled] = useState<Polled<T>>({ data: null, error: null, received_ms: 0 });
   const isVisible = useVisible();
-  const refreshed = useStore(refreshes);
+  const refreshed = useRefreshes();
 
   useEffect(() => {
     if (!isVisible) return undefined;

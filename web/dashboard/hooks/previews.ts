@@ -19,7 +19,7 @@ export function usePreviews(): readonly Preview[] {
 /** Returns the names of the stacks that are not previews. */
 export function useStackNames(): string[] {
   const previews = new Set(usePreviews().map(({ stack }) => stack));
-  return stackNames(useCluster().services).filter((name) => !previews.has(name));
+  return stackNames(useCluster()).filter((name) => !previews.has(name));
 }
 
 /** Leaves out the objects of previews, unless the address asks for them or has a search. */

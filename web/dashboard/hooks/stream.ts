@@ -15,6 +15,8 @@ export interface Source<T> {
   path(since_ms: number | null): string;
   /** Is equal for a line and its repetition. */
   identify(line: T): string;
+  /** The other lines take no room in the buffer. The default accepts all. */
+  accepts?(line: T): boolean;
   capacity: number;
   isPaused: boolean;
 }
@@ -47,12 +49,17 @@ export function useStream<T extends Timed>(source: Source<T>): Followed<T> {
         setState("open");
         for await (const batch of values) {
           for (const value of batch as (T | { missed: number })[]) {
-            if ("at_ms" in value) backlog.add(value);
-            else setMissed((before) => before + (value.missed ?? 0));
+            if (!("at_ms" in value)) setMissed((before) => before + (value.missed ?? 0));
+            else if (source.accepts?.(value) ?? true) backlog.add(value);
           }
         }
-      } catch (error) {
-        if (!ending.signal.aborted) setState(asApiError(error));
+      } catch (caught) {
+        if (ending.signal.aborted) return;
+
+        const error = asApiError(caught);
+        setState(error);
+        // Each refusal becomes an entry of the audit log.
+        if (error.status === 403) return;
       }
       if (!ending.signal.aborted) retry = setTimeout(follow, RECONNECT_DELAY_MS);
     }

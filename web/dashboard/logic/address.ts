@@ -29,6 +29,7 @@ export function withParams(address: Address, params: Params): string {
 /** Returns the address for the subject of a problem or an event, or `null` if no view shows it. */
 export function hrefOf(subject: string, name: string): string | null {
   if (["service", "node", "volume", "task", "route"].includes(subject)) return href(`${subject}s`, name);
+  if (subject === "stack") return href("stacks", name, { tab: "history" });
   if (subject === "certificate") return href("routes");
   return subject === "cluster" ? href("nodes") : null;
 }

@@ -3,11 +3,12 @@
  */
 
 import type { Deployment, DeploymentState, Preview, ServiceDifference } from "../api/deployments";
+import { readable } from "./differences";
 import type { Status } from "./status";
 
 export interface DifferenceRow {
   service: string;
-  /** Empty if the whole service is added or removed. */
+  /** Empty if the row is about the whole service. */
   setting: string;
   from: string;
   to: string;
@@ -55,11 +56,12 @@ export function differenceRows(differences: readonly ServiceDifference[]): Diffe
   return differences.flatMap(({ service, change, settings }) => {
     if (change === "added") return [{ service, setting: "", from: "absent", to: "present" }];
     if (change === "removed") return [{ service, setting: "", from: "present", to: "absent" }];
-    return settings.map((one) => ({
-      service,
-      setting: one.name,
-      from: one.old ?? "default",
-      to: one.new ?? "default",
-    }));
+    if (settings.length === 0) {
+      return [{ service, setting: "", from: "changes by hand, which are not kept", to: "undone" }];
+    }
+    return settings.map((one) => {
+      const { setting, from, to } = readable({ setting: one.name, from: one.old, to: one.new });
+      return { service, setting, from: from ?? "default", to: to ?? "default" };
+    });
   });
 }

@@ -4,6 +4,15 @@
 
 import { LOG_LINE_CHARACTERS_MAX } from "../limits";
 
+/** The advice of errors that forms can cause, and what it means in a form. */
+const FORM_ADVICE = [
+  ["read it again and retry", "close this dialog, and open it again"],
+  ["add --stack NAME", "enter one under Stacks"],
+  ["add --expires TIME or --expires never", "enter a time or 'never' under Expires after"],
+  ["add --force to restart its task", "choose to restart its task"],
+  ["add --force to delete that one instead, or choose another name with --name", "replace it, or enter another name"],
+] as const;
+
 /** Returns the complete lines that are not empty, and the start of the next one. */
 export function splitLines(text: string): { lines: string[]; rest: string } {
   const lines = text.split("\n");
@@ -14,9 +23,14 @@ export function splitLines(text: string): { lines: string[]; rest: string } {
 /** Removes the colours of terminals, and escapes the characters that could hide or reorder text. */
 export function printable(text: string): string {
   const shortened = text.length > LOG_LINE_CHARACTERS_MAX ? `${text.slice(0, LOG_LINE_CHARACTERS_MAX)}…` : text;
-  return shortened
-    .replace(/\p{Cc}\[[\d;]*m/gu, (sequence) => (sequence.startsWith("\u001b") ? "" : sequence))
-    .replace(/(?![\t\n])[\p{Cc}\p{Bidi_Control}]/gu, (character) => `\\u{${character.charCodeAt(0).toString(16)}}`);
+  return withoutColours(shortened).replace(
+    /(?![\t\n])[\p{Cc}\p{Bidi_Control}]/gu,
+    (character) => `\\u{${character.charCodeAt(0).toString(16)}}`,
+  );
+}
+
+export function withoutColours(text: string): string {
+  return text.replace(/\p{Cc}\[[\d;]*m/gu, (sequence) => (sequence.startsWith("\u001b") ? "" : sequence));
 }
 
 export function contains(text: string, search: string): boolean {
@@ -33,6 +47,12 @@ export function splitMatches(text: string, search: string): string[] {
 export function splitCommands(sentence: string): string[] {
   const parts = sentence.split(/('(?:minicloud |--)[^']*'|(?<=\s)--[a-z][a-z-]*)/);
   return parts.map((part, index) => (index % 2 === 1 ? part.replace(/^'|'$/g, "") : part));
+}
+
+/** Rewrites the parts of an error that are meant for the author of a client, such as a position in the JSON. */
+export function plainError(text: string): string {
+  const plain = text.replace(/^invalid request body: (.*?)(?: at line \d+ column \d+)?; see \/openapi\.json$/s, "$1");
+  return FORM_ADVICE.reduce((error, [advice, inForm]) => error.replace(advice, inForm), plain);
 }
 
 /** Turns an error of the API into a sentence. */

@@ -6,6 +6,7 @@
 
 import type { ServiceSpec } from "../api/details";
 import type { Change, Outcome } from "../api/request";
+import { COPY_TIMEOUT_MS } from "../limits";
 import { apiPath } from "./address";
 
 export interface Plan extends Change {
@@ -25,6 +26,14 @@ export interface Incomplete {
   reason: string;
 }
 
+/** The service or node that a dialog shows. Requests use its id, because another one can get its name. */
+export interface Target {
+  id: string;
+  name: string;
+  /** The manager refuses the request if the service has another version. */
+  version?: number;
+}
+
 export type Variable = [name: string, value: string];
 
 export interface Edit {
@@ -35,20 +44,20 @@ export interface Edit {
 
 export const UNCHANGED: Incomplete = { reason: "Change a setting to see the command." };
 
-export function planScale(service: string, input: string): Plan | Incomplete {
+export function planScale({ id, name }: Target, input: string): Plan | Incomplete {
   if (!/^\d{1,9}$/.test(input)) return { reason: "Enter the number of replicas, such as 3." };
 
   const replicas = Number(input);
-  const body = { services: { [service]: replicas } };
+  const body = { services: { [id]: replicas } };
   return {
     method: "POST",
     path: "/v1/services/scale",
     body,
-    command: command("service", "scale", `${service}=${replicas}`),
+    command: command("service", "scale", `${name}=${replicas}`),
   };
 }
 
-export function planUpdate(service: string, before: ServiceSpec["task"], edit: Edit): Plan | Incomplete {
+export function planUpdate(service: Target, before: ServiceSpec["task"], edit: Edit): Plan | Incomplete {
   const image = edit.image.trim();
   const variables = edit.variables.filter(([name, value]) => name !== "" || value !== "");
   const names = new Set(variables.map(([name]) => name));
@@ -74,21 +83,28 @@ export function planUpdate(service: string, before: ServiceSpec["task"], edit: E
   return planServiceUpdate(service, body, options);
 }
 
-export function planServiceUpdate(service: string, body: object, options: readonly string[]): Plan | Incomplete {
-  if (options.length === 0) return UNCHANGED;
-
-  const path = `${apiPath("services", service)}/update`;
-  return { method: "POST", path, body, command: command("service", "update", ...options, service) };
+export function planServiceUpdate(service: Target, body: object, options: readonly string[]): Plan | Incomplete {
+  return options.length === 0 ? UNCHANGED : planChange(service, "update", body, options);
 }
 
-export function planRollback(service: string): Plan {
-  const path = `${apiPath("services", service)}/rollback`;
-  return { method: "POST", path, body: {}, command: command("service", "rollback", service) };
+export function planRollback(service: Target): Plan {
+  return planChange(service, "rollback", {}, []);
 }
 
-export function planAvailability(node: string, availability: "active" | "drain"): Plan {
-  const line = command("node", "update", "--availability", availability, node);
-  return { method: "PATCH", path: apiPath("nodes", node), body: { availability }, command: line };
+export function planAvailability(node: Target, availability: "active" | "drain"): Plan {
+  const line = command("node", "update", "--availability", availability, node.name);
+  return { method: "PATCH", path: apiPath("nodes", node.id), body: { availability }, command: line };
+}
+
+/** The manager takes snapshots before it changes a job, which can take long. */
+function planChange({ id, name, version }: Target, verb: string, body: object, options: readonly string[]): Plan {
+  return {
+    method: "POST",
+    path: `${apiPath("services", id)}/${verb}`,
+    body: { ...body, version },
+    timeout_ms: COPY_TIMEOUT_MS,
+    command: command("service", verb, ...options, name),
+  };
 }
 
 /** Returns a command line for a POSIX shell. */

@@ -20,6 +20,7 @@ export const TONES: readonly Tone[] = ["problem", "warning", "busy", "ok", "neut
 /** Each role may do what the roles before it may. */
 export const ROLES: readonly Role[] = ["viewer", "deployer", "administrator"];
 
+const ENDED_STATES = ["complete", "shutdown", "failed", "rejected", "remove", "orphaned"];
 const PROBLEM_LABELS: Record<string, string> = { lacks_tasks: "lacks tasks", errors: "failing requests" };
 const WORDS: [Tone, string[]][] = [
   [
@@ -53,6 +54,8 @@ export function serviceStatus(service: Service, cluster: Pick<Overview, "problem
     return wordStatus(service.schedule.is_paused ? "paused" : "scheduled");
   }
   if (service.job !== null) {
+    // A deployment that is cancelled scales its job to 0.
+    if (service.job.total === 0) return wordStatus("stopped");
     return service.job.completed >= service.job.total ? wordStatus("complete") : { tone: "busy", label: "running" };
   }
 
@@ -61,13 +64,27 @@ export function serviceStatus(service: Service, cluster: Pick<Overview, "problem
   return wordStatus(service.replicas_desired === 0 ? "stopped" : "running");
 }
 
+export function stackStatus(name: string, cluster: Overview): Status {
+  const services = cluster.services.filter(({ stack }) => stack === name);
+  const state = cluster.stacks.find((stack) => stack.name === name)?.state;
+  if (services.length === 0 && (state === "failed" || state === "taken_back")) return wordStatus("failed");
+  return worst(services.map((service) => serviceStatus(service, cluster)));
+}
+
 export function nodeStatus(node: ClusterNode): Status {
   if (node.status !== "ready") return wordStatus(node.status);
   if (node.manager_status === "unreachable") return { tone: "problem", label: "unreachable" };
+  if (node.availability === "drain" && node.tasks_running > 0) return { tone: "warning", label: "draining" };
   return wordStatus({ active: "ready", pause: "paused", drain: "drained" }[node.availability]);
 }
 
-export function taskStatus(task: Task): Status {
+/** The state of such a task is the last one that its node has reported. */
+export function isLost({ node_id, current_state }: Task, nodes: readonly ClusterNode[]): boolean {
+  return !ENDED_STATES.includes(current_state) && nodes.some(({ id, status }) => id === node_id && status === "down");
+}
+
+export function taskStatus(task: Task, nodes: readonly ClusterNode[]): Status {
+  if (isLost(task, nodes)) return { tone: "problem", label: "lost with its node" };
   if (task.destination !== undefined) return wordStatus("moving");
   if (task.is_sleeping === true) return wordStatus("sleeping");
   if (task.current_state === "ready") return { tone: "busy", label: "ready" };
@@ -106,8 +123,9 @@ export function nodeName(node: ClusterNode, nodes: readonly ClusterNode[]): stri
   return nodes.some((other) => other.hostname === node.hostname && other.id !== node.id) ? node.id : node.hostname;
 }
 
-export function stackNames(services: readonly Service[]): string[] {
-  return [...new Set(services.flatMap(({ stack }) => stack ?? []))].sort();
+/** A stack whose first deployment has failed has only its history. */
+export function stackNames({ services, stacks }: Pick<Overview, "services" | "stacks">): string[] {
+  return [...new Set([...services.flatMap(({ stack }) => stack ?? []), ...stacks.map(({ name }) => name)])].sort();
 }
 
 function problemStatus({ severity, kind }: Problem): Status {

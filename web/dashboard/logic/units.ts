@@ -64,7 +64,9 @@ export function relative(at_ms: number, now_ms: number): string {
   const period = PERIODS.find(([length_ms]) => distance_ms >= 2 * length_ms);
   if (period === undefined) return "just now";
 
-  const text = plural(Math.floor(distance_ms / period[0]), period[1]);
+  // What expires after 3 days has a little less left as soon as it is shown.
+  const round = at_ms < now_ms ? Math.floor : Math.round;
+  const text = plural(round(distance_ms / period[0]), period[1]);
   return at_ms < now_ms ? `${text} ago` : `in ${text}`;
 }
 

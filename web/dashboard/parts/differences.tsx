@@ -4,7 +4,6 @@
 
 import type { ServiceDifference } from "../api/deployments";
 import { usePoll } from "../hooks/poll";
-import { SLOW_POLL_INTERVAL_MS } from "../limits";
 import { differenceRows, type DifferenceRow } from "../logic/deployments";
 import { printable } from "../logic/lines";
 import { Empty, Pending } from "./page";
@@ -14,13 +13,11 @@ interface Props {
   path: string;
   /** The names of the versions before and after the change. */
   titles: [string, string];
-  /** Whether the change leads from the newer version to the older one. */
-  isRollback?: boolean;
 }
 
-export function Differences({ path, titles, isRollback }: Props) {
-  const { data, error } = usePoll<ServiceDifference[]>(path, SLOW_POLL_INTERVAL_MS);
-  if (data === null) return <Pending error={error} />;
+export function Differences({ path, titles }: Props) {
+  const { data, error } = usePoll<ServiceDifference[]>(path);
+  if (data === null || error !== null) return <Pending error={error} />;
   if (data.length === 0) return <Empty title="No differences" />;
 
   const columns: Column<DifferenceRow>[] = [
@@ -36,6 +33,6 @@ export function Differences({ path, titles, isRollback }: Props) {
     { title: titles[0], kind: "prose", cell: ({ from }) => <code class="value old">{printable(from)}</code> },
     { title: titles[1], kind: "prose", cell: ({ to }) => <code class="value new">{printable(to)}</code> },
   ];
-  const rows = differenceRows(data).map((row) => (isRollback ? { ...row, from: row.to, to: row.from } : row));
+  const rows = differenceRows(data);
   return <Table label="Differences" columns={columns} rows={rows} keyOf={(row) => `${row.service} ${row.setting}`} />;
 }

@@ -14,6 +14,9 @@ interface TextProps extends Labelled<string> {
 
 type Pair = [string, string];
 
+/** A longer value scrolls. */
+const PAIR_ROWS_MAX = 6;
+
 /** The texts are names and values, which a browser must not complete, correct or send to a spelling service. */
 const LITERAL = { spellcheck: false, autocomplete: "off", autocapitalize: "off" } as const;
 
@@ -82,29 +85,34 @@ interface PairsProps extends Labelled<readonly Pair[]> {
   noun: string;
   titles: Pair;
   placeholders: Pair;
+  /** Whether the second text can have several lines. An `input` would drop the line breaks. */
+  hasLines?: boolean;
 }
 
 /** Rows of two texts. There is always an empty row at the end, for a new one. */
-export function PairsField({ label, value, onChange, noun, titles, placeholders }: PairsProps) {
+export function PairsField({ label, value, onChange, noun, titles, placeholders, hasLines }: PairsProps) {
   const rows: Pair[] = [...value, ["", ""]];
   return (
     <fieldset class="field">
       <legend>{label}</legend>
       {rows.map((row, index) => (
         <div key={index} class="pair">
-          {titles.map((title, part) => (
-            <input
-              key={title}
-              type="text"
-              {...LITERAL}
-              aria-label={`${title} of ${noun} ${index + 1}`}
-              placeholder={placeholders[part]}
-              value={row[part]}
-              onInput={(event) =>
-                onChange(value.toSpliced(index, 1, row.with(part, event.currentTarget.value) as Pair))
-              }
-            />
-          ))}
+          {titles.map((title, part) => {
+            const text = row[part] ?? "";
+            const field = {
+              ...LITERAL,
+              "aria-label": `${title} of ${noun} ${index + 1}`,
+              placeholder: placeholders[part],
+              value: text,
+              onInput: ({ currentTarget }: { currentTarget: { value: string } }) =>
+                onChange(value.toSpliced(index, 1, row.with(part, currentTarget.value) as Pair)),
+            };
+            return hasLines && part === 1 ? (
+              <textarea key={title} rows={Math.min(text.split("\n").length, PAIR_ROWS_MAX)} {...field} />
+            ) : (
+              <input key={title} type="text" {...field} />
+            );
+          })}
           <button
             type="button"
             aria-label={`Remove ${noun} ${index + 1}`}

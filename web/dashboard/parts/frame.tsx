@@ -25,7 +25,7 @@ export function Banner({ data, error, received_ms }: Polled<Overview>) {
     return (
       <Alert
         title="The connection to the cluster is lost."
-        text={`${sentence(error.message)} ${age} This page keeps trying.`}
+        text={`${sentence(error.message)} ${age} This page keeps trying. ${data === null ? "" : otherWays(data)}`}
       />
     );
   }
@@ -34,6 +34,13 @@ export function Banner({ data, error, received_ms }: Polled<Overview>) {
   const text =
     "Too few managers can be reached. Tasks keep running, but nothing can change, and the data below can be outdated.";
   return <Alert title="The cluster has no quorum." text={text} />;
+}
+
+function otherWays({ manager, nodes }: Overview): string {
+  const others = nodes.filter(({ role, hostname }) => role === "manager" && hostname !== manager);
+  const names = others.map(({ hostname }) => hostname).join(" or ");
+  const advice = `If it is down, run 'minicloud ${names === "" ? "start' there" : `dashboard' on ${names}`}.`;
+  return `The manager ${manager} has served it. ${advice}`;
 }
 
 export function Alert({ title, text }: { title: string; text: string }) {

@@ -1,5 +1,5 @@
 /**
- * The log of a service or a task. It follows new lines and searches the lines that it has, or it shows a time range.
+ * The log of a service or a task. It follows new lines, or shows a time range. A search covers all that the nodes keep.
  */
 
 import type { ComponentChildren, VNode } from "preact";
@@ -12,13 +12,13 @@ import { useStream } from "../hooks/stream";
 import { LOG_LINES_MAX, LOG_TAIL_LINES_MAX } from "../limits";
 import { apiPath, query } from "../logic/address";
 import type { Entry } from "../logic/backlog";
-import { printable, splitMatches } from "../logic/lines";
-import { matches, rangeCommand, type LogFilter } from "../logic/log-range";
+import { printable, sentence, splitMatches } from "../logic/lines";
+import { isWarning, matches, rangeCommand, type LogFilter } from "../logic/log-range";
 import { command } from "../logic/plans";
 import { count, moment, plural } from "../logic/units";
-import { CommandFoot } from "./access";
+import { Caution, CommandFoot } from "./access";
 import { Choice, Search } from "./controls";
-import { LogDownloadDialog, RangeForm, useRange } from "./log-range";
+import { LogDownloadDialog, RangeForm, REMOVED_TASKS, useRange } from "./log-range";
 import { Card, Empty, Pending } from "./page";
 import { StreamState } from "./stream-state";
 
@@ -35,11 +35,15 @@ interface Props {
 export function Logs({ name, tasks }: Props) {
   const range = useRange();
   const filter = { ...range, search: useParam("search"), stream: useParam("stream") };
-  const [isPaused, setPaused] = useState(false);
+  // Another filter needs another stream, so it ends a pause.
+  const selection = `${filter.stream} ${filter.search}`;
+  const [paused, setPaused] = useState<string | null>(null);
+  const isPaused = paused === selection;
+  useLayoutEffect(() => setPaused(null), [selection]);
   const hasRange = range.since_ms !== null || range.until_ms !== null;
 
   function toggle(): void {
-    setPaused(!isPaused && !hasRange);
+    setPaused(isPaused || hasRange ? null : selection);
     setParams({ since: "", until: "" });
   }
 
@@ -51,7 +55,7 @@ export function Logs({ name, tasks }: Props) {
         {isPaused || hasRange ? "Follow" : "Pause"}
       </button>
       <Action text="Download">
-        <LogDownloadDialog name={name} range={range} />
+        <LogDownloadDialog name={name} filter={filter} />
       </Action>
     </>
   );
@@ -61,7 +65,7 @@ export function Logs({ name, tasks }: Props) {
       {hasRange ? (
         <Past name={name} filter={filter} />
       ) : (
-        <Live name={name} tasks={tasks} filter={filter} isPaused={isPaused} />
+        <Live key={selection} name={name} tasks={tasks} filter={filter} isPaused={isPaused} />
       )}
     </Card>
   );
@@ -69,30 +73,28 @@ export function Logs({ name, tasks }: Props) {
 
 function Live({ name, tasks, filter, isPaused }: Props & { filter: LogFilter; isPaused: boolean }) {
   const share = Math.ceil(LOG_LINES_MAX / Math.max(1, tasks));
+  const isFiltered = Boolean(filter.search?.trim() || filter.stream);
   const { entries, state } = useStream<LogLine>({
     path(since_ms) {
-      const tail = since_ms === null ? Math.min(share, LOG_TAIL_LINES_MAX) : LOG_LINES_MAX;
+      const last = since_ms === null ? Math.min(share, LOG_TAIL_LINES_MAX) : LOG_LINES_MAX;
+      const tail = isFiltered ? null : last;
       return `${apiPath("services", name)}/logs${query({ follow: "true", tail, since_ms })}`;
     },
+    accepts: (line) => isWarning(line) || matches(line, filter),
     identify: (line) => `${line.task_id} ${line.at_ms} ${line.stream} ${line.text}`,
     capacity: LOG_LINES_MAX,
     isPaused,
   });
-  const found = useMemo(
-    () => entries.filter(({ line }) => matches(line, filter)),
-    [entries, filter.search, filter.stream],
-  );
 
   return (
     <>
-      <Lines entries={found} search={filter.search ?? ""} isPaused={isPaused}>
-        <Empty title={entries.length === 0 ? "No output yet" : "No line matches"} />
+      <Lines entries={entries} search={filter.search ?? ""} isPaused={isPaused}>
+        <Empty title={isFiltered ? "No line matches so far" : "No output yet"} />
       </Lines>
       <CommandFoot line={command("service", "logs", "--follow", name)} needs="deployer">
         <StreamState state={state} />
-        {found.length < entries.length && `${count(found.length)} of `}
-        {entries.length === LOG_LINES_MAX && "the last "}
-        {plural(entries.length, "line")}
+        {(entries.length === LOG_LINES_MAX || (!isFiltered && entries.length > 0)) && "the last "}
+        {plural(entries.length, isFiltered ? "matching line" : "line")}
       </CommandFoot>
     </>
   );
@@ -102,12 +104,17 @@ function Past({ name, filter }: { name: string; filter: LogFilter }) {
   const { data, error } = useLogRange(name, filter);
   return (
     <>
+      {data !== null && data.warnings.length > 0 && (
+        <div class="card-body" role="alert">
+          <Caution>This range is incomplete. {data.warnings.map(sentence).map(printable).join(" ")}</Caution>
+        </div>
+      )}
       <Lines entries={data?.entries ?? []} search={filter.search ?? ""} isPaused={false}>
         {data === null ? <Pending error={error} /> : <Empty title="No line in this range matches" />}
       </Lines>
       <CommandFoot line={rangeCommand(name, filter)} needs="deployer">
         {data !== null && data.total > data.entries.length && `the last ${count(data.entries.length)} of `}
-        {data !== null && `${plural(data.total, "line")} in this range`}
+        {data !== null && `${plural(data.total, "line")} in this range. ${REMOVED_TASKS}`}
       </CommandFoot>
     </>
   );

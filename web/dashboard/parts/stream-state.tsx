@@ -6,6 +6,8 @@ import type { Followed } from "../hooks/stream";
 import { Badge } from "./badge";
 
 export function StreamState({ state }: Pick<Followed<unknown>, "state">) {
-  if (typeof state !== "string") return <Badge tone="problem" label={`reconnecting: ${state.message}`} />;
+  if (typeof state !== "string") {
+    return <Badge tone="problem" label={`${state.status === 403 ? "refused" : "reconnecting"}: ${state.message}`} />;
+  }
   return state === "open" ? <Badge tone="ok" label="following" /> : <Badge tone="neutral" label={state} />;
 }

@@ -61,11 +61,11 @@ export function Link({ section, name }: { section: string; name: string | null }
 }
 
 /** Links to the address of a route. Anything but HTTP and HTTPS stays text. */
-export function WebLink({ url }: { url: string }) {
-  if (!/^https?:\/\/[^*]+$/.test(url)) return <>{url}</>;
+export function WebLink({ url, text = url }: { url: string; text?: string }) {
+  if (!/^https?:\/\/[^*]+$/.test(url)) return <>{text}</>;
   return (
     <a href={url} target="_blank" rel="noreferrer">
-      {url}
+      {text}
     </a>
   );
 }

@@ -20,11 +20,13 @@ import { PagedTable, type Column } from "../parts/table";
 interface Place {
   /** The volume, or its snapshot. */
   source: string;
+  database: string | undefined;
   path: string;
   hrefOf(path: string): string;
 }
 
-export function Files({ volume }: { volume: string }) {
+/** `database` is the running service with the image `sqlite` that has the volume. */
+export function Files({ volume, database }: { volume: string; database?: string | undefined }) {
   const snapshot = useParam("snapshot");
   const parts = useParam("path").split("/").filter(Boolean);
   const path = parts.join("/");
@@ -55,13 +57,19 @@ export function Files({ volume }: { volume: string }) {
           </a>
         ))}
       </nav>
-      <Folder key={`${source}/${path}`} source={source} path={path} hrefOf={hrefOf} />
+      <Folder
+        key={`${source}/${path}`}
+        source={source}
+        database={source === volume ? database : undefined}
+        path={path}
+        hrefOf={hrefOf}
+      />
       <CommandFoot line={command("volume", "files", ...operands(source, ...(path ? [path] : [])))} needs="deployer" />
     </Card>
   );
 }
 
-function Folder({ source, path, hrefOf }: Place) {
+function Folder({ source, database, path, hrefOf }: Place) {
   const search = useParam("search");
   const { data, error } = useRead<VolumeFile[]>(`${apiPath("volumes", source)}/files${query({ path })}`);
   if (data === null || error !== null) return <Pending error={error} />;
@@ -100,7 +108,7 @@ function Folder({ source, path, hrefOf }: Place) {
       cell: (file) =>
         file.kind !== "link" && (
           <Action text="Download" subject={nameOf(file)}>
-            <FileDialog source={source} file={file} />
+            <FileDialog source={source} database={database} file={file} />
           </Action>
         ),
     },

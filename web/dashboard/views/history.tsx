@@ -28,6 +28,7 @@ export function History({ stack, isOwn }: { stack: string; isOwn: boolean }) {
 
   const deployments = data.toSorted((a, b) => b.number - a.number);
   const succeeded = deployments.filter(({ state }) => state === "succeeded").map(({ number }) => String(number));
+  const newest = deployments[0]?.number ?? 0;
   const columns: Column<Deployment>[] = [
     {
       title: "Deployment",
@@ -43,7 +44,7 @@ export function History({ stack, isOwn }: { stack: string; isOwn: boolean }) {
     { title: "By", kind: "name", cell: ({ origin }) => printable(origin.user) || null },
     { title: "Commit", kind: "prose", cell: ({ origin }) => origin.commit && <Commit commit={origin.commit} /> },
     { title: "Notes", kind: "prose", cell: notes },
-    { title: "Actions", kind: "actions", cell: (deployment) => isOwn && actions(stack, deployment) },
+    { title: "Actions", kind: "actions", cell: (deployment) => isOwn && actions(stack, deployment, newest) },
   ];
   return (
     <>
@@ -100,7 +101,7 @@ function notes({ failure, snapshots }: Deployment) {
   );
 }
 
-function actions(stack: string, deployment: Deployment) {
+function actions(stack: string, deployment: Deployment, newest: number) {
   const { number, state } = deployment;
   if (state === "running" || state === "taking_back") {
     return (
@@ -121,7 +122,7 @@ function actions(stack: string, deployment: Deployment) {
         Changes
       </button>
       <Action text="Roll back" subject={`to deployment ${number}`}>
-        <StackRollbackDialog stack={stack} deployment={deployment} />
+        <StackRollbackDialog stack={stack} deployment={deployment} newest={newest} />
       </Action>
     </>
   );
@@ -131,7 +132,7 @@ function actions(stack: string, deployment: Deployment) {
 function Comparison({ stack, numbers }: { stack: string; numbers: string[] }) {
   const [from = "", to = ""] = [useParam("from"), useParam("to")].map((text) => (numbers.includes(text) ? text : ""));
   const { path, command: line } = comparison(stack, from, to);
-  const older = to === "" ? numbers[0] : from || numbers[numbers.indexOf(to) + 1];
+  const older = from === "" ? "Before" : `Deployment ${from}`;
 
   const options = numbers.map((number) => [number, `deployment ${number}`] as const);
   const tools = (
@@ -146,7 +147,7 @@ function Comparison({ stack, numbers }: { stack: string; numbers: string[] }) {
         <SelectField
           label="with"
           value={from}
-          options={[["", "the one before"], ...options.filter(([number]) => number !== to)]}
+          options={[["", "what it has replaced"], ...options.filter(([number]) => number !== to)]}
           onChange={(value) => setParams({ from: value })}
         />
       )}
@@ -155,11 +156,7 @@ function Comparison({ stack, numbers }: { stack: string; numbers: string[] }) {
   return (
     <div id={DIFFERENCES_ID} tabIndex={-1}>
       <Card title="Differences" note={to === "" ? "what the next deploy would undo" : ""} tools={tools}>
-        <Differences
-          key={`${path} ${older}`}
-          path={path}
-          titles={[older === undefined ? "Before" : `Deployment ${older}`, to === "" ? "Now" : `Deployment ${to}`]}
-        />
+        <Differences key={path} path={path} titles={to === "" ? ["Last deploy", "Now"] : [older, `Deployment ${to}`]} />
         <CommandFoot line={line} needs="deployer" />
       </Card>
     </div>

@@ -57,7 +57,7 @@ function Load({ node }: { node: ClusterNode }) {
     <>
       <dl class="figures">
         <Figure title="Tasks running" value={count(node.tasks_running)}>
-          {node.availability === "active" ? "accepts new tasks" : "gets no new tasks"}
+          {node.availability === "active" && node.status === "ready" ? "accepts new tasks" : "gets no new tasks"}
         </Figure>
         <Figure title="CPU" value={cpu(node.cores_used)} of={cpu(node.cores)}>
           <UsageMeter used={node.cores_used} total={node.cores} />

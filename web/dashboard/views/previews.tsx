@@ -33,7 +33,12 @@ const COLUMNS: Column<Preview>[] = [
     ),
   },
   { title: "State", cell: (preview) => <Badge {...previewStatus(preview)} /> },
-  { title: "Address", kind: "prose", cell: ({ addresses: [main] }) => main && <WebLink url={main.url} /> },
+  {
+    title: "Address",
+    kind: "prose",
+    // The address alone lets in only those who have signed in, or have used the link.
+    cell: ({ addresses: [main], link }) => main && <WebLink url={link ?? main.url} text={main.url} />,
+  },
   { title: "Data", cell: previewData },
   { title: "Expires", cell: ({ expires_at_ms }) => <Time at_ms={expires_at_ms} /> },
 ];

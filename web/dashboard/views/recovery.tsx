@@ -3,17 +3,23 @@
  */
 
 import { Action } from "../actions/modal";
-import { RestoreBackupDialog, RestoreSnapshotDialog, SnapshotDialog, UndeleteDialog } from "../actions/volume";
+import {
+  RestoreBackupDialog,
+  RestoreSnapshotDialog,
+  SnapshotDialog,
+  UndeleteDialog,
+  type Restorable,
+} from "../actions/volume";
 import type { DeletedVolume, Snapshot } from "../api/data";
 import type { VolumeDetail } from "../api/details";
 import { useParam } from "../hooks/browser";
-import { useCluster } from "../hooks/cluster";
 import { usePoll } from "../hooks/poll";
 import { href } from "../logic/address";
 import { contains, sentence } from "../logic/lines";
 import { command } from "../logic/plans";
+import { backupStart } from "../logic/plans/volumes";
 import { snapshotStatus } from "../logic/status";
-import { dateAndTime } from "../logic/units";
+import { dateAndTime, plural } from "../logic/units";
 import { CommandFoot } from "../parts/access";
 import { Badge, Time } from "../parts/badge";
 import { Card, Empty, Facts, Pending } from "../parts/page";
@@ -25,7 +31,7 @@ interface Props {
   isOwn: boolean;
 }
 
-export function Snapshots({ volume, isOwn }: Props) {
+export function Snapshots({ volume, isOwn }: { volume: Restorable; isOwn: boolean }) {
   const { data, error } = usePoll<Snapshot[]>("/v1/snapshots");
   if (data === null) return <Pending error={error} />;
 
@@ -56,9 +62,9 @@ export function Snapshots({ volume, isOwn }: Props) {
         ),
     },
   ];
-  const take = isOwn && (
+  const take = isOwn && volume.id !== undefined && (
     <Action text="Take a snapshot">
-      <SnapshotDialog volume={volume} />
+      <SnapshotDialog volume={{ id: volume.id, name: volume.name }} />
     </Action>
   );
   return (
@@ -88,7 +94,7 @@ export function Backup({ volume, isOwn }: Props) {
   const facts = {
     Bucket: <code>{backup.url}</code>,
     "Last saved": <Time at_ms={backup.saved_at_ms} />,
-    "Reaches back to": backup.oldest_ms !== null && dateAndTime(backup.oldest_ms),
+    "Reaches back to": backup.oldest_ms !== null && dateAndTime(backupStart(backup.oldest_ms)),
     "Upload of all data": backup.upload_percent !== null && `${backup.upload_percent}%`,
     Problem: backup.problem && (
       <span class="failing">
@@ -110,22 +116,38 @@ export function Backup({ volume, isOwn }: Props) {
 }
 
 export function DeletedVolumes() {
-  const { role } = useCluster();
+  const snapshots = usePoll<Snapshot[]>("/v1/snapshots").data ?? [];
   const search = useParam("search");
   const { data, error } = usePoll<DeletedVolume[]>("/v1/deleted-volumes");
   if (data === null) return <Pending error={error} />;
 
   const found = data.filter(({ name }) => contains(name, search)).sort((a, b) => b.deleted_at_ms - a.deleted_at_ms);
   const columns: Column<DeletedVolume>[] = [
-    { title: "Volume", cell: ({ name }) => name },
+    {
+      title: "Volume",
+      cell: ({ id, name }) => (
+        <>
+          {name}
+          <small>{id}</small>
+        </>
+      ),
+    },
     { title: "Node", cell: ({ node }) => <Link section="nodes" name={node} /> },
-    { title: "Deleted", cell: ({ deleted_at_ms }) => <Time at_ms={deleted_at_ms} /> },
+    { title: "Deleted", cell: ({ deleted_at_ms }) => dateAndTime(deleted_at_ms) },
     { title: "Expires", cell: ({ expires_at_ms }) => <Time at_ms={expires_at_ms} /> },
+    {
+      title: "Snapshots",
+      kind: "prose",
+      cell({ name }) {
+        const { length } = snapshots.filter(({ volume }) => volume === name);
+        return length > 0 && <a href={href("volumes", name, { tab: "snapshots" })}>{plural(length, "snapshot")}</a>;
+      },
+    },
     {
       title: "Actions",
       kind: "actions",
       cell: (deleted) =>
-        role !== "viewer" && (
+        !deleted.is_foreign && (
           <Action text="Undelete" subject={deleted.name}>
             <UndeleteDialog deleted={deleted} />
           </Action>

@@ -18,7 +18,7 @@ import { Link, Prose, WebLink } from "../parts/text";
 
 const ROUTE_COLUMNS: Column<Route>[] = [
   { title: "Route", cell: ({ host, path }) => <a href={href("routes", host)}>{host + (path === "/" ? "" : path)}</a> },
-  { title: "Service", cell: ({ service }) => <Link section="services" name={service} /> },
+  { title: "Service", cell: ({ service }) => <Backend name={service} /> },
   { title: "Address", kind: "prose", cell: ({ url }) => (url === null ? NONE : <WebLink url={url} />) },
   { title: "Problem", kind: "prose", cell: ({ problem }) => problem && <Prose text={problem} /> },
 ];
@@ -32,6 +32,16 @@ const CERTIFICATE_COLUMNS: Column<Certificate>[] = [
   { title: "Hosts", kind: "prose", cell: ({ hosts }) => hosts.join(", ") },
   { title: "Problem", kind: "prose", cell: ({ problem }) => problem && <Prose text={problem} /> },
 ];
+
+function Backend({ name }: { name: string }) {
+  const service = useCluster().services.find((other) => other.name === name);
+  return (
+    <>
+      <Link section="services" name={name} />{" "}
+      {service?.replicas_running === 0 && <Badge tone="problem" label="no tasks" />}
+    </>
+  );
+}
 
 export function RoutesView() {
   const { routes, certificates, problems } = useCluster();

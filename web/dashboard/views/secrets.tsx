@@ -8,6 +8,7 @@ import type { Secret } from "../api/data";
 import type { SecretUse, ServiceDetail } from "../api/details";
 import type { Service } from "../api/types";
 import { useParam } from "../hooks/browser";
+import { useCluster } from "../hooks/cluster";
 import { usePoll } from "../hooks/poll";
 import { useWithoutPreviews } from "../hooks/previews";
 import { SLOW_POLL_INTERVAL_MS } from "../limits";
@@ -20,11 +21,12 @@ import { Time } from "../parts/badge";
 import { Search } from "../parts/controls";
 import { Card, Empty, Heading, Pending } from "../parts/page";
 import { PagedTable, Table, type Column } from "../parts/table";
-import { pairs } from "../parts/text";
+import { Link, pairs } from "../parts/text";
 import { PreviewSwitch } from "./previews";
 
 const COLUMNS: Column<Secret>[] = [
   { title: "Secret", cell: ({ name }) => name, order: ({ name }) => name },
+  { title: "Services", kind: "name", cell: ({ name }) => <Users secret={name} /> },
   { title: "Created", cell: ({ created_at_ms }) => <Time at_ms={created_at_ms} /> },
   { title: "Size", kind: "number", cell: ({ size_bytes }) => bytes(size_bytes) },
   {
@@ -72,6 +74,15 @@ function Secrets() {
   );
 }
 
+function Users({ secret }: { secret: string }) {
+  const users = useCluster().services.filter(({ secrets }) => secrets.includes(secret));
+  return (
+    <span class="lines">
+      {users.length === 0 ? "none" : users.map(({ name }) => <Link key={name} section="services" name={name} />)}
+    </span>
+  );
+}
+
 export function ServiceSecrets({ service }: { service: Service }) {
   const { data, error } = usePoll<ServiceDetail>(apiPath("services", service.name));
   if (data === null) return <Pending error={error} />;
@@ -83,13 +94,13 @@ export function ServiceSecrets({ service }: { service: Service }) {
     {
       title: "Actions",
       kind: "actions",
-      cell: ({ id, name }) => (
+      cell: (use) => (
         <>
-          <Action text="Change" subject={name}>
-            <ChangeSecretDialog service={service} name={name} uses={uses.filter((use) => use.id === id)} />
+          <Action text="Change" subject={use.name}>
+            <ChangeSecretDialog service={service} use={use} />
           </Action>
-          <Action text="Remove" subject={name}>
-            <RemoveSecretDialog service={service} name={name} />
+          <Action text="Remove" subject={`${use.name} from ${use.target}`}>
+            <RemoveSecretDialog service={service} use={use} />
           </Action>
         </>
       ),

@@ -12,7 +12,7 @@ import { Graphs } from "../graphs/graphs";
 import { useCluster } from "../hooks/cluster";
 import { usePoll } from "../hooks/poll";
 import { apiPath } from "../logic/address";
-import { printable } from "../logic/lines";
+import { printable, sentence } from "../logic/lines";
 import { serviceStatus } from "../logic/status";
 import { bytes, count, cpu, errorShare, figure, latency, plural } from "../logic/units";
 import { CallMap } from "../map/map";
@@ -22,7 +22,7 @@ import { Why } from "../parts/diagnosis";
 import { Logs } from "../parts/logs";
 import { Card, Facts, Failure, Figure, Heading, Missing, Tabs } from "../parts/page";
 import { Rollout } from "../parts/rollout";
-import { Link, pairs, WebLink } from "../parts/text";
+import { Link, pairs, Prose, WebLink } from "../parts/text";
 import { Events } from "./events";
 import { Runs } from "./runs";
 import { ServiceSecrets } from "./secrets";
@@ -43,7 +43,7 @@ export function ServiceView({ name }: { name: string }) {
     Events: <Events service={name} />,
     Settings: <Settings service={service} />,
     ...(service.is_own ? { Secrets: guarded(<ServiceSecrets service={service} />) } : {}),
-    ...(service.is_own && service.is_database ? { SQL: guarded(<SqlConsole service={name} />) } : {}),
+    ...(service.is_own && service.is_database ? { SQL: guarded(<SqlConsole key={service.id} service={name} />) } : {}),
   };
   return (
     <>
@@ -107,6 +107,11 @@ function Settings({ service }: { service: Service }) {
       service.ports.map(({ published, target, protocol }) => `${published}:${target}/${protocol}`),
     ),
     Routes: data.urls.map((url) => <WebLink key={url} url={url} />),
+    "Route warnings": (data.route_warnings ?? []).map((text) => (
+      <span key={text}>
+        <Prose text={sentence(text)} />
+      </span>
+    )),
     "Route options": lines((data.spec.routes ?? []).filter((route) => route.includes(","))),
     Networks: lines(data.vips.map(({ network, address }) => `${network} ${address ?? ""}`)),
     Mounts: lines(mounts.map(({ source, target, read_only }) => `${source}:${target}${read_only ? ":ro" : ""}`)),

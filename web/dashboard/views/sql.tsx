@@ -2,14 +2,14 @@
  * The SQL console of a database. It only reads until the person switches that off, and the manager enforces this.
  */
 
-import { useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import type { SqlResult } from "../api/data";
 import { asApiError, change } from "../api/request";
 import { setParams } from "../hooks/browser";
 import { useEdit } from "../hooks/edit";
 import { printable, sentence } from "../logic/lines";
 import { planSql } from "../logic/plans/settings";
-import { count, plural } from "../logic/units";
+import { describeResult, type Answer } from "../logic/sql";
 import { Caution, SameCommand } from "../parts/access";
 import { Check, LinesField } from "../parts/fields";
 import { Card } from "../parts/page";
@@ -21,19 +21,30 @@ const LIST_TABLES = "SELECT name, sql FROM sqlite_schema WHERE type = 'table'";
 export function SqlConsole({ service }: { service: string }) {
   // The address holds neither value, so that no link can prepare a write.
   const [{ sql, isReadOnly }, bind] = useEdit({ sql: LIST_TABLES, isReadOnly: true });
-  const [answer, setAnswer] = useState<SqlResult | "running" | { failure: string } | null>(null);
+  const [answer, setAnswer] = useState<Answer | "running" | { failure: string } | null>(null);
   const plan = planSql(service, sql, isReadOnly ? "read" : "write");
+  // A write often ends between the two clicks of a double click, so it is not enough to wait for its answer.
+  const written = useRef<string | null>(null);
+  const isRepeated = () => !isReadOnly && written.current === sql.trim();
+
+  function allowAgain(): void {
+    written.current = null;
+    setAnswer(null);
+  }
 
   async function run(event: Event): Promise<void> {
     event.preventDefault();
-    if (answer === "running" || "reason" in plan) return;
+    if (answer === "running" || "reason" in plan || isRepeated()) return;
 
+    if (!isReadOnly) written.current = sql.trim();
     setAnswer("running");
     setParams({ page: "" });
     try {
-      setAnswer((await change(plan)) as SqlResult);
+      setAnswer({ ...((await change(plan)) as SqlResult), isWrite: !isReadOnly });
     } catch (caught) {
       const { message, isTemporary } = asApiError(caught);
+      if (!isTemporary && !isReadOnly) written.current = null;
+
       const doubt = isTemporary && !isReadOnly ? " The statement may have run; check before you repeat it." : "";
       setAnswer({ failure: sentence(message) + doubt });
     }
@@ -57,12 +68,17 @@ export function SqlConsole({ service }: { service: string }) {
             <button
               type="submit"
               class={isReadOnly ? "primary" : "primary danger"}
-              aria-disabled={answer === "running" || "reason" in plan}
+              aria-disabled={answer === "running" || "reason" in plan || isRepeated()}
             >
               {isReadOnly ? "Run" : "Run and write"}
             </button>
+            {answer !== "running" && isRepeated() && (
+              <button type="button" onClick={allowAgain}>
+                Allow this write again
+              </button>
+            )}
             <small role="status">
-              {answer === "running" ? "Running…" : result ? summary(result) : "or Ctrl+Enter"}
+              {answer === "running" ? "Running…" : result ? describeResult(result) : "or Ctrl+Enter"}
             </small>
           </div>
           {ended !== null && "failure" in ended && (
@@ -76,12 +92,6 @@ export function SqlConsole({ service }: { service: string }) {
       {result !== null && result.rows.length > 0 && <Rows {...result} />}
     </>
   );
-}
-
-function summary({ columns, rows, is_cut, changed_rows }: SqlResult): string {
-  if (columns.length === 0) return `Done: ${plural(changed_rows, "row")} changed.`;
-  if (is_cut) return `The first ${count(rows.length)} rows. The command prints all.`;
-  return `${plural(rows.length, "row")}${changed_rows > 0 ? `, ${count(changed_rows)} changed` : ""}.`;
 }
 
 function Rows({ columns, rows }: SqlResult) {

@@ -6,7 +6,7 @@ import type { Service } from "../api/types";
 import { useCluster } from "../hooks/cluster";
 import { usePreviews } from "../hooks/previews";
 import { previewStatus } from "../logic/deployments";
-import { serviceStatus, worst } from "../logic/status";
+import { stackStatus } from "../logic/status";
 import { plural } from "../logic/units";
 import { CallMap } from "../map/map";
 import { Problems } from "../parts/diagnosis";
@@ -19,32 +19,38 @@ import { ServiceTable } from "./services";
 export function StackView({ name }: { name: string }) {
   const cluster = useCluster();
   const previews = usePreviews();
-  const preview = previews.find(({ stack }) => stack === name);
-  const services = cluster.services.filter(({ stack }) => stack === name);
-  const exists = services.length > 0 || preview !== undefined || previews.some(({ origin }) => origin === name);
+  const preview = previews.find((other) => other.stack === name);
+  const services = cluster.services.filter((service) => service.stack === name);
+  const stack = cluster.stacks.find((other) => other.name === name);
+  const exists = services.length > 0 || stack || preview || previews.some(({ origin }) => origin === name);
   if (!exists) return <Missing kind="stack" name={name} />;
 
   const names = new Set(services.map((service) => service.name));
-  const isOwn = cluster.role === "administrator" || services.some(({ is_own }) => is_own);
+  const isOwn = stack?.is_own ?? false;
+  const history = <History stack={name} isOwn={isOwn} />;
   const tabs = {
     Services: (
       <>
         {preview && <PreviewCard preview={preview} />}
-        <Services services={services} />
+        {services.length === 0 && stack && !preview ? history : <Services services={services} />}
       </>
     ),
-    History: <History stack={name} isOwn={isOwn} />,
+    History: history,
     ...(preview ? {} : { Previews: <Previews origin={name} /> }),
   };
   return (
     <>
       <Heading
         title={name}
-        status={preview ? previewStatus(preview) : worst(services.map((service) => serviceStatus(service, cluster)))}
+        status={preview ? previewStatus(preview) : stackStatus(name, cluster)}
         note={`${preview ? `preview of ${preview.origin} · ` : ""}${plural(services.length, "service")}`}
       />
       <Problems
-        problems={cluster.problems.filter((problem) => problem.subject === "service" && names.has(problem.name))}
+        problems={cluster.problems.filter((problem) =>
+          problem.subject === "stack"
+            ? problem.name === name
+            : problem.subject === "service" && names.has(problem.name),
+        )}
       />
       {services.filter(isRollingOut).map((service) => (
         <Rollout key={service.id} service={service} />

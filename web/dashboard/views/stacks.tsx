@@ -1,5 +1,5 @@
 /**
- * The list of stacks, with their previews apart. A stack is the services that carry its label.
+ * The list of stacks, with their previews apart. A stack is the services that carry its label, and its history.
  */
 
 import type { Service } from "../api/types";
@@ -8,7 +8,7 @@ import { useCluster } from "../hooks/cluster";
 import { usePreviews, useStackNames } from "../hooks/previews";
 import { href } from "../logic/address";
 import { contains } from "../logic/lines";
-import { serviceStatus, worst, type Status } from "../logic/status";
+import { stackStatus, type Status } from "../logic/status";
 import { bytes, count, cpu, NONE, plural, rate, sum } from "../logic/units";
 import { Badge } from "../parts/badge";
 import { Search } from "../parts/controls";
@@ -69,7 +69,7 @@ function Stacks({ names }: { names: string[] }) {
     .filter((name) => contains(name, search))
     .map((name) => {
       const services = cluster.services.filter(({ stack }) => stack === name);
-      const status = worst(services.map((service) => serviceStatus(service, cluster)));
+      const status = stackStatus(name, cluster);
       return { name, services, status, previews: previews.filter(({ origin }) => origin === name).length };
     });
 

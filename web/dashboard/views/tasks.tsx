@@ -5,6 +5,7 @@
 import { useLayoutEffect } from "preact/hooks";
 import type { Task, TaskPage } from "../api/details";
 import { setParams, useParam } from "../hooks/browser";
+import { useCluster } from "../hooks/cluster";
 import { usePoll } from "../hooks/poll";
 import { PAGE_ROWS } from "../limits";
 import { href, query } from "../logic/address";
@@ -19,12 +20,16 @@ import { Link, Prose } from "../parts/text";
 
 const COLUMNS: Column<Task>[] = [
   { title: "Task", cell: ({ id, name }) => <a href={href("tasks", id)}>{name}</a> },
-  { title: "State", cell: (task) => <Badge {...taskStatus(task)} /> },
+  { title: "State", cell: (task) => <State task={task} /> },
   { title: "Node", cell: ({ node }) => <Link section="nodes" name={node} /> },
   { title: "Since", cell: ({ since_ms }) => <Time at_ms={since_ms} /> },
   { title: "Image", kind: "prose", cell: ({ image }) => image },
   { title: "Message", kind: "prose", cell: ({ error }) => error && <Prose text={error} /> },
 ];
+
+function State({ task }: { task: Task }) {
+  return <Badge {...taskStatus(task, useCluster().nodes)} />;
+}
 
 export function TasksView() {
   return (

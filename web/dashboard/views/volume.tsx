@@ -2,8 +2,10 @@
  * One volume: its copies and settings, its files, its snapshots and its backup.
  */
 
+import type { Snapshot } from "../api/data";
 import type { VolumeDetail } from "../api/details";
 import type { Volume, VolumeCopy } from "../api/types";
+import { useParam } from "../hooks/browser";
 import { useCluster } from "../hooks/cluster";
 import { usePoll } from "../hooks/poll";
 import { apiPath } from "../logic/address";
@@ -12,7 +14,7 @@ import { bytes, NONE } from "../logic/units";
 import { Guarded } from "../parts/access";
 import { Badge, Time } from "../parts/badge";
 import { Why } from "../parts/diagnosis";
-import { Card, Empty, Facts, Failure, Heading, Missing, Tabs } from "../parts/page";
+import { Card, Empty, Facts, Failure, Heading, Missing, Pending, Tabs } from "../parts/page";
 import { Table, type Column } from "../parts/table";
 import { Link, pairs } from "../parts/text";
 import { Files } from "./files";
@@ -33,17 +35,17 @@ const COPY_COLUMNS: Column<VolumeCopy>[] = [
 ];
 
 export function VolumeView({ name }: { name: string }) {
-  const { volumes, services, role } = useCluster();
+  const { volumes, services } = useCluster();
   const volume = volumes.find((other) => other.name === name);
   const { data, error } = usePoll<VolumeDetail>(apiPath("volumes", name));
-  if (volume === undefined) return <Missing kind="volume" name={name} />;
+  if (volume === undefined) return <RemovedVolume name={name} />;
 
-  // The API does not name the owner of a volume. If no service uses it, the manager decides for a deployer.
   const users = services.filter((service) => data?.services.includes(service.name));
-  const isOwn = role !== "viewer" && (users.length === 0 || users.some(({ is_own }) => is_own));
+  const database = users.find(({ is_database, replicas_running }) => is_database && replicas_running > 0);
+  const isOwn = volume.is_own === true;
   const files = (
     <Guarded needs="deployer">
-      <Files volume={name} />
+      <Files volume={name} database={database?.name} />
     </Guarded>
   );
   const tabs = {
@@ -62,6 +64,33 @@ export function VolumeView({ name }: { name: string }) {
       <Heading title={name} status={volumeStatus(volume)} />
       <Why subject="volume" name={name} />
       <Failure error={error} />
+      <Tabs tabs={tabs} />
+    </>
+  );
+}
+
+/** The snapshots of a volume outlive it. */
+function RemovedVolume({ name }: { name: string }) {
+  const { data, error } = usePoll<Snapshot[]>("/v1/snapshots");
+  const snapshot = useParam("snapshot");
+  if (data === null) return <Pending error={error} />;
+
+  const own = data.filter(({ volume }) => volume === name);
+  if (own.length === 0) return <Missing kind="volume" name={name} />;
+
+  const isOwn = own.some(({ is_foreign }) => !is_foreign);
+  const files = (
+    <Guarded needs="deployer">
+      <Files volume={name} />
+    </Guarded>
+  );
+  const tabs = {
+    Snapshots: <Snapshots volume={{ name, services: [] }} isOwn={isOwn} />,
+    ...(isOwn && snapshot !== "" ? { Files: files } : {}),
+  };
+  return (
+    <>
+      <Heading title={name} status={wordStatus("removed")} note="Restore a snapshot to create this volume again." />
       <Tabs tabs={tabs} />
     </>
   );

@@ -1,14 +1,16 @@
 import { describe, expect, it } from "vitest";
 import type { ServiceSpec } from "../../dashboard/api/details";
-import { differences } from "../../dashboard/logic/differences";
+import { COPY_TIMEOUT_MS } from "../../dashboard/limits";
+import { differences, readable } from "../../dashboard/logic/differences";
 import { command, planScale, planUpdate, type Edit } from "../../dashboard/logic/plans";
 
+const web = { id: "s1", name: "web", version: 9 };
 const before = {
   image: { name: "web:1", digest: "sha256:1" },
   env: { LOG: "info", OLD: "1" },
 } as unknown as ServiceSpec["task"];
 const update = (edit: Partial<Edit>) =>
-  planUpdate("web", before, { image: "web:1", variables: Object.entries(before.env), force: false, ...edit });
+  planUpdate(web, before, { image: "web:1", variables: Object.entries(before.env), force: false, ...edit });
 
 describe("command", () => {
   it("contains no character that a terminal would act on", () => {
@@ -24,14 +26,14 @@ describe("command", () => {
 
 describe("planScale", () => {
   it("sends the number that the command shows", () => {
-    expect(planScale("web", "007")).toMatchObject({
-      body: { services: { web: 7 } },
+    expect(planScale(web, "007")).toMatchObject({
+      body: { services: { s1: 7 } },
       command: "minicloud service scale web=7",
     });
   });
 
   it.each(["", "-1", "1.5", "1e3", "99999999999"])("rejects '%s'", (input) => {
-    expect(planScale("web", input)).toHaveProperty("reason");
+    expect(planScale(web, input)).toHaveProperty("reason");
   });
 });
 
@@ -48,8 +50,9 @@ describe("planUpdate", () => {
       }),
     ).toEqual({
       method: "POST",
-      path: "/v1/services/web/update",
-      body: { image: "web:2", env_add: { NEW: "a b" }, env_rm: ["OLD"], force: false },
+      path: "/v1/services/s1/update",
+      body: { image: "web:2", env_add: { NEW: "a b" }, env_rm: ["OLD"], force: false, version: 9 },
+      timeout_ms: COPY_TIMEOUT_MS,
       command: "minicloud service update --image web:2 --env-rm OLD --env-add 'NEW=a b' web",
     });
   });
@@ -81,6 +84,14 @@ describe("planUpdate", () => {
 });
 
 describe("differences", () => {
+  it("writes sizes, cores and times with their units, and leaves variables as they are", () => {
+    const shown = (setting: string, to: string) => Object.values(readable({ setting, from: "0", to })).join(" ");
+    expect(shown("resources.limit_memory_bytes", "67108864")).toBe("resources.limit_memory not set 64m");
+    expect(shown("resources.limit_cpu_millis", "500")).toBe("resources.limit_cpu not set 0.5");
+    expect(shown("restart.delay_ms", "1500")).toBe("restart.delay 0s 1.5s");
+    expect(shown("env.size_bytes", "1024")).toBe("env.size_bytes 0 1024");
+  });
+
   it("lists changed, removed and added settings", () => {
     const now = { task: { env: { A: "1", B: "2" }, args: [], port: 80 } };
     const previous = { task: { env: { A: "0" }, args: ["-v"], port: 80 } };

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { href, parseAddress, withParams } from "../../dashboard/logic/address";
-import { printable, splitCommands, splitLines, splitMatches } from "../../dashboard/logic/lines";
+import { plainError, printable, splitCommands, splitLines, splitMatches } from "../../dashboard/logic/lines";
 import { compare, paging } from "../../dashboard/logic/paging";
 import { bytes, figure, latency, relative } from "../../dashboard/logic/units";
 
@@ -79,10 +79,19 @@ describe("units", () => {
   });
 
   it("describe the past and the future", () => {
-    expect([-500, -90_000, 3 * 86_400_000].map((at_ms) => relative(at_ms, 0))).toEqual([
+    expect([-500, -90_000, 3 * 86_400_000 - 900].map((at_ms) => relative(at_ms, 0))).toEqual([
       "just now",
       "90 seconds ago",
       "in 3 days",
     ]);
   });
+});
+
+it("an error in a form names neither JSON nor flags", () => {
+  expect(plainError("invalid request body: invalid route 'a b' at line 1 column 52; see /openapi.json")).toBe(
+    "invalid route 'a b'",
+  );
+  expect(plainError("a deployer needs a stack; add --stack NAME")).toBe(
+    "a deployer needs a stack; enter one under Stacks",
+  );
 });

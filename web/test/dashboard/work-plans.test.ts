@@ -3,17 +3,28 @@ import type { Grants } from "../../dashboard/api/access";
 import type { Secret } from "../../dashboard/api/data";
 import type { Plan } from "../../dashboard/logic/plans";
 import { grantsEdit, planRule, planRuleRemoval, planUser, planUserUpdate } from "../../dashboard/logic/plans/access";
-import { planSecret, planSecretChange } from "../../dashboard/logic/plans/secrets";
-import { limitTexts, planLimits, planRoutes, planSql, splitRoute } from "../../dashboard/logic/plans/settings";
+import { planSecret, planSecretAdd, planSecretChange, planSecretRemoval } from "../../dashboard/logic/plans/secrets";
+import {
+  limitTexts,
+  planLimits,
+  planRoutes,
+  planSql,
+  splitRoute,
+  type RouteParts,
+} from "../../dashboard/logic/plans/settings";
 import { comparison, planPreviewUpdate } from "../../dashboard/logic/plans/stacks";
-import { planBackupRestore, planDownload, planUndelete } from "../../dashboard/logic/plans/volumes";
+import { backupStart, planBackupRestore, planDownload, planUndelete } from "../../dashboard/logic/plans/volumes";
+
+const web = { id: "s1", name: "web" };
 
 describe("planRoutes", () => {
+  const taken = [{ host: "b.test", path: "/api", service: "api" }];
+  const routes = (before: string[], rows: RouteParts[]) => planRoutes(web, before, rows, taken);
   const before = ["a.test,port=81,user=ops:2y:05:hash", "b.test/api"];
 
   it("keeps the options of a route that is renamed", () => {
     expect(
-      planRoutes("web", before, [
+      routes(before, [
         ["c.test", splitRoute(before[0] ?? "")[1]],
         ["b.test/api", ""],
       ]),
@@ -24,8 +35,7 @@ describe("planRoutes", () => {
   });
 
   it("replaces a route whose options change", () => {
-    const plan = planRoutes(
-      "web",
+    const plan = routes(
       ["b.test"],
       [
         ["b.test", "access=sso"],
@@ -35,12 +45,21 @@ describe("planRoutes", () => {
     expect(plan).toMatchObject({ body: { routes_rm: [], routes_add: ["b.test,access=sso"] } });
   });
 
+  it.each(["A.test", "a.test.", "a.test/"])("takes %s for the route a.test", (name) => {
+    const rows = [...before.map(splitRoute), [name, ""] as RouteParts];
+    expect(routes(before, rows)).toEqual({ reason: "Two routes have the same host and path." });
+  });
+
+  it("rejects the route of another service, unless the two share it already", () => {
+    expect(routes([], [["B.test/api/", ""]])).toHaveProperty("reason", expect.stringContaining("api has the route"));
+    expect(routes(["b.test/api"], [["b.test/api", "port=81"]])).toHaveProperty("command");
+  });
+
   it("rejects no change, a route without a name, and a name that repeats", () => {
-    expect(planRoutes("web", before, before.map(splitRoute))).toHaveProperty("reason");
-    expect(planRoutes("web", [], [["", "port=81"]])).toHaveProperty("reason");
+    expect(routes(before, before.map(splitRoute))).toHaveProperty("reason");
+    expect(routes([], [["", "port=81"]])).toHaveProperty("reason");
     expect(
-      planRoutes(
-        "web",
+      routes(
         [],
         [
           ["a", ""],
@@ -55,9 +74,13 @@ describe("planLimits", () => {
   const before = { limit_memory_bytes: 1e8, limit_cpu_millis: 500, reserve_memory_bytes: 0, reserve_cpu_millis: 0 };
 
   it("sends only what changes, and 0 for an empty field", () => {
-    const plan = planLimits("web", before, { ...limitTexts(before), limit_cpu_millis: "", reserve_memory_bytes: "1g" });
-    expect((plan as Plan).body).toEqual({ limit_cpu_millis: 0, reserve_memory_bytes: 2 ** 30 });
-    expect((plan as Plan).command).toBe("minicloud service update --limit-cpu 0 --reserve-memory 1g web");
+    const plan = planLimits(web, before, { ...limitTexts(before), limit_cpu_millis: "", reserve_memory_bytes: "16m" });
+    expect((plan as Plan).body).toEqual({ limit_cpu_millis: 0, reserve_memory_bytes: 2 ** 24 });
+    expect((plan as Plan).command).toBe("minicloud service update --limit-cpu 0 --reserve-memory 16m web");
+  });
+
+  it.each([{ reserve_memory_bytes: "1g" }, { reserve_cpu_millis: "0.6" }])("rejects %o above the limit", (edit) => {
+    expect(planLimits(web, before, { ...limitTexts(before), ...edit })).toHaveProperty("reason");
   });
 });
 
@@ -77,7 +100,7 @@ describe("planSql", () => {
 describe("secrets", () => {
   const change = (name: string, target: string, others: string[] = []) => {
     const secrets = [name, ...others].map((id) => ({ id, name: id, labels: { stack: "shop" } }) as unknown as Secret);
-    return planSecretChange("web", [{ id: name, name, target, mode: 0o400 }], secrets, "new") as Plan;
+    return planSecretChange(web, [{ id: name, name, target, mode: 0o400 }], secrets, "new") as Plan;
   };
 
   it("sends UTF-8, and shows no content", () => {
@@ -98,6 +121,22 @@ describe("secrets", () => {
     expect(plan.next?.({ name: "shop_key_4" } as object).body).toEqual({
       secrets_rm: ["shop_key_2"],
       secrets_add: [{ source: "shop_key_4", target: "/etc/pass", mode: 0o400 }],
+    });
+  });
+
+  it("refuses a path that is in use, and removes only one of two paths", () => {
+    const first = { id: "f1", name: "key", target: "/run/secrets/a", mode: 0o444 };
+    const uses = [first, { ...first, target: "/etc/b", mode: 0o400 }];
+    for (const edit of [
+      { source: "a", target: "" },
+      { source: "other", target: "a" },
+      { source: "other", target: "/etc/b" },
+    ]) {
+      expect(planSecretAdd(web, uses, edit)).toHaveProperty("reason");
+    }
+    expect(planSecretRemoval(web, uses, first)).toHaveProperty("body", {
+      secrets_rm: ["key"],
+      secrets_add: [{ source: "key", target: "/etc/b", mode: 0o400 }],
     });
   });
 
@@ -137,15 +176,20 @@ describe("volumes", () => {
   });
 
   it("restores a backup at a time, or at its end", () => {
-    expect(planBackupRestore("data", { at: "2026-01-31T14:00:00Z", force: true })).toMatchObject({
-      body: { at_ms: Date.UTC(2026, 0, 31, 14), force: true },
+    const restore = (at: string) =>
+      planBackupRestore({ id: "v1", name: "data" }, { at, force: true }, Date.UTC(2026, 1, 1));
+    expect(restore("2026-01-31T14:00:00Z")).toMatchObject({
+      body: { at_ms: Date.UTC(2026, 0, 31, 14), force: true, replaces: "v1" },
       command: "minicloud volume restore --at 2026-01-31T14:00:00Z --force data",
     });
-    expect(planBackupRestore("data", { at: "", force: false })).toMatchObject({ body: { at_ms: null } });
+    expect(restore("")).toMatchObject({ body: { at_ms: null } });
+    expect(restore("2026-02-02T00:00:00Z")).toHaveProperty("reason");
+    expect([7000, 7001].map(backupStart)).toEqual([7000, 8000]);
   });
 
   it("undeletes by id", () => {
-    expect(planUndelete({ id: "v7", name: "data" }, { name: "data", force: true })).toMatchObject({
+    expect(planUndelete({ id: "v7", name: "data" }, { name: "data", replaces: "v8" })).toMatchObject({
+      body: { force: true, replaces: "v8" },
       path: "/v1/volumes/v7/undelete",
       command: "minicloud volume undelete --force v7",
     });

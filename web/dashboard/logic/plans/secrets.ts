@@ -6,10 +6,13 @@ import type { Secret } from "../../api/data";
 import type { SecretUse } from "../../api/details";
 import type { Labels } from "../../api/types";
 import { SECRET_BYTES_MAX } from "../../limits";
-import { command, operands, option, planServiceUpdate, type Incomplete, type Plan } from "../plans";
+import { command, operands, option, planServiceUpdate, type Incomplete, type Plan, type Target } from "../plans";
 import { bytes } from "../units";
 
 const CONTENT_FILE = "secret.txt";
+const FOLDER = "/run/secrets";
+/** A deployment deletes each secret with such a label that neither a service nor the history needs. */
+const STACK_LABELS = ["com.docker.stack.namespace", "com.docker.compose.project"];
 
 export function planSecret(input: string, content: string): Plan | Incomplete {
   const name = input.trim();
@@ -17,24 +20,39 @@ export function planSecret(input: string, content: string): Plan | Incomplete {
   return planContent("/v1/secrets", name, {}, content);
 }
 
-export function planSecretAdd(service: string, source: string, input: string): Plan | Incomplete {
+/** `uses` are all secrets of the service. The manager would replace one that has the same path. */
+export function planSecretAdd(
+  service: Target,
+  uses: readonly SecretUse[],
+  { source, target: input }: { source: string; target: string },
+): Plan | Incomplete {
   if (source === "") return { reason: "Choose a secret." };
 
   const target = input.trim();
+  const path = target.startsWith("/") ? target : `${FOLDER}/${target || source}`;
+  const other = uses.find((use) => use.target === path);
+  if (other !== undefined) return { reason: `The secret ${other.name} is at ${path}. Enter another path.` };
+
   const use = target === "" ? { source } : { source, target };
   return planServiceUpdate(service, { secrets_add: [use] }, option("--secret-add", useText(use)));
 }
 
-export function planSecretRemoval(service: string, name: string): Plan | Incomplete {
-  return planServiceUpdate(service, { secrets_rm: [name] }, option("--secret-rm", name));
+/** `uses` are all secrets of the service. The manager removes a secret from all paths, so the others are added again. */
+export function planSecretRemoval(service: Target, uses: readonly SecretUse[], removed: SecretUse): Plan | Incomplete {
+  const same = uses.filter(({ id }) => id === removed.id);
+  const kept = same.filter(({ target }) => target !== removed.target);
+  if (kept.length === same.length) return { reason: "The service no longer has this secret at this path." };
+
+  return planReplacement(service, removed.name, removed.name, kept);
 }
 
 /**
  * The content of a secret never changes. This plan stores the next version, and puts it wherever the service has the
  * old one. `uses` are all uses of one secret. A repetition after a failure finds the version that it has stored.
+ * No file has the new content, so the version must not belong to the deployments of the stack.
  */
 export function planSecretChange(
-  service: string,
+  service: Target,
   uses: readonly SecretUse[],
   secrets: readonly Secret[],
   content: string,
@@ -44,23 +62,24 @@ export function planSecretChange(
 
   const names = new Set(secrets.map(({ name }) => name));
   const base = baseName(old.name, uses, names);
-  const declare = planContent("/v1/secrets/declare", base, old.labels, content);
+  const labels = Object.fromEntries(Object.entries(old.labels).filter(([key]) => !STACK_LABELS.includes(key)));
+  const declare = planContent("/v1/secrets/declare", base, labels, content);
   if ("reason" in declare) return declare;
 
-  const replace = (source: string) => {
-    const secrets_add = uses.map(({ target, mode }) => ({ source, target, mode }));
-    const options = [
-      ...option("--secret-rm", old.name),
-      ...secrets_add.flatMap((use) => ["--secret-add", useText(use)]),
-    ];
-    return planServiceUpdate(service, { secrets_rm: [old.name], secrets_add }, options) as Plan;
-  };
+  const replace = (source: string) => planReplacement(service, old.name, source, uses);
   const expected = unusedName(base, names);
   return {
     ...declare,
     next: (declared) => replace((declared as { name: string }).name),
-    command: `${createCommand(expected, old.labels)} &&\n${replace(expected).command}`,
+    command: `${createCommand(expected, labels)} &&\n${replace(expected).command}`,
   };
+}
+
+/** Removes the secret `old` from all its paths, and puts `source` at those of `uses`. */
+function planReplacement(service: Target, old: string, source: string, uses: readonly SecretUse[]): Plan {
+  const secrets_add = uses.map(({ target, mode }) => ({ source, target, mode }));
+  const options = [...option("--secret-rm", old), ...secrets_add.flatMap((use) => ["--secret-add", useText(use)])];
+  return planServiceUpdate(service, { secrets_rm: [old], secrets_add }, options) as Plan;
 }
 
 function planContent(path: string, name: string, labels: Labels, content: string): Plan | Incomplete {

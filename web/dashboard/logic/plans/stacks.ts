@@ -2,14 +2,14 @@
  * The plans for the deployments and the previews of a stack.
  */
 
-import type { Preview } from "../../api/deployments";
+import type { Deployment, Preview } from "../../api/deployments";
 import { apiPath, query } from "../address";
 import { durationText, parseDuration } from "../input";
 import { command, UNCHANGED, type Incomplete, type Plan } from "../plans";
 
 type PreviewNames = Pick<Preview, "name" | "origin" | "stack">;
 
-/** Without `to`, the services are compared with the last deployment. Without `from`, `to` with the one before it. */
+/** Without `to`, the services are compared with the last deploy. Without `from`, `to` with what it has replaced. */
 export function comparison(stack: string, from: string, to: string): { path: string; command: string } {
   const start = to === "" ? "" : from;
   return {
@@ -18,13 +18,15 @@ export function comparison(stack: string, from: string, to: string): { path: str
   };
 }
 
-export function planStackRollback(stack: string, number: number): Plan {
+/** `newest` is the last deployment that the person has seen. */
+export function planStackRollback(stack: string, number: number, newest: number): Plan {
   const line = command("stack", "rollback", stack, String(number));
-  return { method: "POST", path: `${apiPath("stacks", stack)}/rollback`, body: { number }, command: line };
+  return { method: "POST", path: `${apiPath("stacks", stack)}/rollback`, body: { number, newest }, command: line };
 }
 
-export function planCancel(stack: string): Plan {
-  return { method: "POST", path: `${apiPath("stacks", stack)}/cancel`, command: command("stack", "cancel", stack) };
+export function planCancel(stack: string, { number, state }: Pick<Deployment, "number" | "state">): Plan {
+  const path = `${apiPath("stacks", stack)}/cancel${query({ number, state })}`;
+  return { method: "POST", path, command: command("stack", "cancel", stack) };
 }
 
 export function planPreviewUpdate(

@@ -2,11 +2,21 @@
  * The plans for the data of volumes: downloads, snapshots and restores.
  */
 
-import type { DeletedVolume, VolumeFile } from "../../api/data";
+import type { DeletedVolume, Snapshot, VolumeFile } from "../../api/data";
 import { COPY_TIMEOUT_MS } from "../../limits";
 import { apiPath, query } from "../address";
 import { parseTime, utcText } from "../input";
 import { command, operands, option, quote, type Download, type Incomplete, type Plan } from "../plans";
+
+/** Where the image `sqlite` keeps its database. */
+export const DATABASE_FILE = "sqlite.db";
+
+/** The volume that a dialog shows. A restore gives a volume a new id. */
+export interface Named {
+  name: string;
+  /** Absent if the volume was removed, and only its snapshots remain. */
+  id?: string;
+}
 
 /** `force` restarts the task that has the volume. */
 interface Forced {
@@ -24,38 +34,54 @@ export function planDownload(volume: string, { path, kind }: Pick<VolumeFile, "p
   return { path: request, fileName, command: `${command("volume", "cp", source, "-")} > ${quote(fileName)}` };
 }
 
-export function planSnapshot(volume: string, input: string): Plan {
+/** The manager asks the service for its database, because the file lacks the commits that are in the WAL. */
+export function planDatabaseDownload(volume: string, service: string): Download {
+  const download = planDownload(volume, { path: DATABASE_FILE, kind: "file" });
+  return { ...download, command: command("sql", "--export", DATABASE_FILE, service) };
+}
+
+export function planSnapshot({ id, name }: Required<Named>, input: string): Plan {
   const names = input.trim() === "" ? [] : [input.trim()];
-  const line = command("volume", "snapshot", "create", ...operands(volume, ...names));
-  return copy(volume, "snapshots", { name: names[0] ?? null }, line);
+  const line = command("volume", "snapshot", "create", ...operands(name, ...names));
+  return copy(id, "snapshots", { name: names[0] ?? null }, line);
 }
 
-/** `snapshot` is `VOLUME@NAME`. */
-export function planSnapshotRestore(volume: string, { snapshot, force }: Forced & { snapshot: string }): Plan {
-  const line = command("volume", "restore", ...(force ? ["--force"] : []), snapshot);
-  return copy(volume, "restore", { snapshot, force }, line);
+export function planSnapshotRestore(volume: Named, snapshot: Pick<Snapshot, "id" | "name">, { force }: Forced): Plan {
+  const line = command("volume", "restore", ...(force ? ["--force"] : []), snapshot.name);
+  return copy(volume.name, "restore", { snapshot: snapshot.id, force, replaces: volume.id }, line);
 }
 
-/** An empty time is the end of the backup. */
-export function planBackupRestore(volume: string, { at, force }: Forced & { at: string }): Plan | Incomplete {
+/** An empty time is the end of the backup. `now_ms` is the clock of the manager. */
+export function planBackupRestore(
+  { id, name }: Named,
+  { at, force }: Forced & { at: string },
+  now_ms: number,
+): Plan | Incomplete {
   const at_ms = parseTime(at);
   if (at_ms === null && at !== "") return { reason: "Enter a date and a time." };
+  if (at_ms !== null && at_ms > now_ms) return { reason: "This time is in the future. Enter an earlier one." };
 
   const options = [...(at_ms === null ? [] : ["--at", utcText(at_ms)]), ...(force ? ["--force"] : [])];
-  return copy(volume, "restore", { at_ms, force }, command("volume", "restore", ...options, volume));
+  return copy(name, "restore", { at_ms, force, replaces: id }, command("volume", "restore", ...options, name));
 }
 
-/** Several deleted volumes can have one name, so the plan uses the id. */
+/** Returns the first whole second that a backup covers, because a field for a time has no milliseconds. */
+export function backupStart(oldest_ms: number): number {
+  return Math.ceil(oldest_ms / 1000) * 1000;
+}
+
+/** Several deleted volumes can have one name, so the plan uses the id. `replaces` is the id of a volume too. */
 export function planUndelete(
   deleted: Pick<DeletedVolume, "id" | "name">,
-  edit: Forced & { name: string },
+  edit: { name: string; replaces: string | null },
 ): Plan | Incomplete {
   const name = edit.name.trim();
   if (name === "") return { reason: "Enter the name of the volume." };
 
   const isRenamed = name !== deleted.name;
-  const options = [...(isRenamed ? option("--name", name) : []), ...(edit.force ? ["--force"] : [])];
-  const body = { name: isRenamed ? name : null, force: edit.force };
+  const force = edit.replaces !== null;
+  const options = [...(isRenamed ? option("--name", name) : []), ...(force ? ["--force"] : [])];
+  const body = { name: isRenamed ? name : null, force, replaces: edit.replaces };
   return copy(deleted.id, "undelete", body, command("volume", "undelete", ...options, deleted.id));
 }
 
