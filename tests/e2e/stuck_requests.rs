@@ -3,7 +3,10 @@
 use std::io::{ErrorKind, Read, Write};
 use std::net::{Shutdown, SocketAddr, TcpStream};
 
+use minicloud_core::image_sections::append_reuse;
+
 use crate::support::{Cluster, Node, TIMEOUT, guest, quote, wait_for};
+use crate::watching::why::says;
 
 const PORT: u16 = 8002;
 
@@ -107,4 +110,64 @@ fn an_http_1_0_client_gets_an_error_only_if_its_response_is_cut_off() {
         let error = stream.read_to_end(&mut Vec::new()).unwrap_err();
         assert_eq!(error.kind(), ErrorKind::ConnectionReset);
     }
+}
+
+/// A cluster with a service whose instances are reused, like those of Python.
+fn cluster_with_reused_instances(flags: &str) -> Cluster {
+    let cluster = Cluster::new();
+    let mut image = std::fs::read(guest("test_http2")).unwrap();
+    append_reuse(&mut image);
+    let path = cluster.folder().join("web.wasm");
+    std::fs::write(&path, image).unwrap();
+
+    let node = &cluster.nodes[0];
+    node.ok(&format!(
+        "service create --name web -p {PORT}:80 {flags} {}",
+        quote(path)
+    ));
+    wait_for("the port answers", || node.http(PORT, "/"));
+    cluster
+}
+
+#[test]
+fn a_slow_upload_takes_no_instance_until_it_has_arrived() {
+    let cluster = cluster_with_reused_instances("--concurrency 1");
+    let node = &cluster.nodes[0];
+
+    // The larger body exceeds what the node keeps for one request.
+    for length in [100_000, 9 << 20] {
+        let body = Vec::from_iter((0..length).map(|at| (at % 251) as u8));
+        let (start, rest) = body.split_at(50_000);
+        let mut upload = connect(node);
+        write!(
+            upload,
+            "POST /body HTTP/1.0\r\nContent-Length: {length}\r\n\r\n"
+        )
+        .unwrap();
+        upload.write_all(start).unwrap();
+
+        for _ in 0..3 {
+            assert!(response(node, "/").starts_with("HTTP/1.0 200 "));
+        }
+        upload.write_all(rest).unwrap();
+        let mut echo = Vec::new();
+        upload.read_to_end(&mut echo).unwrap();
+        assert!(
+            echo.ends_with(&body),
+            "{}",
+            String::from_utf8_lossy(&echo[..echo.len().min(200)])
+        );
+    }
+}
+
+#[test]
+fn why_names_the_memory_that_limits_the_instances() {
+    let cluster = cluster_with_reused_instances("--limit-memory 6m");
+    let node = &cluster.nodes[0];
+    let _waiting = [(); 12].map(|()| send(node, "/slow?ms=600000"));
+    says(
+        node,
+        "web",
+        &["its memory limit has room for only", "--limit-memory"],
+    );
 }

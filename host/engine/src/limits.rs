@@ -324,6 +324,12 @@ pub const HTTP_IDLE_TIMEOUT_MIN: Duration = Duration::from_secs(5);
 pub const HTTP_HEAD_TIMEOUT: Duration = Duration::from_secs(10);
 /// A client lags if it sends a body or reads a response with fewer bytes per second than this.
 pub const HTTP_BYTES_PER_SECOND_MIN: u32 = 1 << 10;
+/// The node receives so much of the body of a request before the request takes a reusable instance.
+pub const UPLOAD_BUFFER_BYTES_MAX: usize = 8 << 20;
+/// The same for all requests to one task together.
+pub const UPLOAD_BUFFERS_BYTES_MAX: usize = 64 << 20;
+/// If requests have waited for an instance for this long, and the memory limit allows no other, `why` says so.
+pub const INSTANCE_SHORTAGE_PATIENCE: Duration = Duration::from_secs(1);
 /// A client that lags by this long loses its connection, but only if other clients wait for the task.
 pub const HTTP_LAG_MAX: Duration = Duration::from_secs(3);
 /// The interval at which an HTTP task with open connections looks for such clients.

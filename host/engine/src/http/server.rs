@@ -24,6 +24,7 @@ mod response_body;
 mod run_queue;
 mod spawned;
 mod timer;
+mod uploads;
 mod watched;
 
 use std::net::{Ipv4Addr, SocketAddr};
@@ -44,6 +45,7 @@ use crate::limits::HTTP_BACKLOG;
 use acceptor::Acceptor;
 use handler::Handler;
 use interleave::interleave;
+use uploads::Uploads;
 
 pub struct Server {
     pub context: Arc<TaskContext>,
@@ -167,7 +169,9 @@ impl Server {
     }
 
     fn acceptor(self, listener: ServerListener, instances: Instances) -> Acceptor {
+        let is_reusable = matches!(&instances, Instances::Fresh(fresh) if fresh.are_reusable());
         let handler = Handler {
+            uploads: is_reusable.then(Uploads::new),
             context: self.context,
             admission: self.admission,
             instances,

@@ -192,7 +192,7 @@ impl Situation {
                     enough_tasks(served, *tasks)
                 ),
             };
-            match (has_volume, flag) {
+            match (has_volume && !template.settings.share_volumes, flag) {
                 (true, "") => {
                     "More tasks would not help, because only one can use its volume.".to_owned()
                 }

@@ -75,6 +75,10 @@ impl FreshInstances {
         })
     }
 
+    pub fn are_reusable(&self) -> bool {
+        self.reusable.is_some()
+    }
+
     pub fn requests_without_room(&self) -> usize {
         match &self.reusable {
             Some(reusable) => reusable.waiting_requests(),

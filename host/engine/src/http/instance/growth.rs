@@ -6,6 +6,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use minicloud_net::monitor::Cause;
 use tokio::time::Instant;
 
 use super::Failure;
@@ -106,16 +107,31 @@ impl Growth {
 
     /// Reports whether a task with `count` instances can have another one, and still has memory for their requests.
     pub fn has_room(&self, count: usize) -> bool {
+        self.fits(count) && Instant::now() >= self.retry_at
+    }
+
+    /// Reports whether the memory limit allows another instance beside `count` others.
+    pub fn fits(&self, count: usize) -> bool {
         let memory = &self.context.memory;
-        let fits = match self.calls {
+        match self.calls {
             _ if count == 0 => true,
             Calls::One => memory.has_room_for_instance_of(2 * self.new_bytes.unwrap_or(0)),
             Calls::Many => {
                 let expected_bytes = memory.used_bytes() + memory.used_bytes() / count as u64;
                 expected_bytes <= memory.limit_bytes() / INSTANCES_MEMORY_SHARE
             }
-        };
-        fits && Instant::now() >= self.retry_at
+        }
+    }
+
+    /// Lets `why` report that requests wait, because the memory limit allows only `count` instances.
+    pub fn report_shortage(&self, count: usize, waiting: usize) {
+        let memory = &self.context.memory;
+        let each_bytes = memory.used_bytes() / count.max(1) as u64;
+        let needed_mib = (memory.limit_bytes() + each_bytes * waiting as u64).div_ceil(1 << 20);
+        let detail = format!(
+            "another instance, because its memory limit has room for only {count}; run 'minicloud service update --limit-memory {needed_mib}m SERVICE'"
+        );
+        self.context.net.refusals().count(Cause::ByTask, &detail);
     }
 
     /// Creates an instance beside `count` others. The caller reports the failure only if there are none.

@@ -23,7 +23,8 @@ use crate::error::EngineError;
 use crate::guest::component::Component;
 use crate::guest::store::TaskContext;
 use crate::limits::{
-    HANDLES_MAX, INSTANCE_GROWTH_DELAY, INSTANCE_QUEUE_CHECK_INTERVAL, INSTANCE_WAIT_MAX,
+    HANDLES_MAX, INSTANCE_GROWTH_DELAY, INSTANCE_QUEUE_CHECK_INTERVAL, INSTANCE_SHORTAGE_PATIENCE,
+    INSTANCE_WAIT_MAX,
 };
 
 pub struct Reusable {
@@ -127,11 +128,22 @@ impl Reusable {
                 .ok();
             self.drop_idle(|since| is_idle(since, Instant::now()));
 
+            let mut report_at = Some(Instant::now() + INSTANCE_SHORTAGE_PATIENCE);
             while !self.queue.is_empty() {
-                match self.needs_instance(&growth) {
-                    true => self.add(&mut growth).await,
-                    false => sleep(INSTANCE_QUEUE_CHECK_INTERVAL).await,
+                let (is_needed, count) = (self.needs_instance(&growth), self.count());
+                if is_needed && growth.has_room(count) {
+                    self.add(&mut growth).await;
+                    continue;
                 }
+
+                let is_short = is_needed && !growth.fits(count);
+                if report_at
+                    .take_if(|at| is_short && Instant::now() >= *at)
+                    .is_some()
+                {
+                    growth.report_shortage(count, self.queue.len());
+                }
+                sleep(INSTANCE_QUEUE_CHECK_INTERVAL).await;
             }
         }
     }
@@ -171,7 +183,6 @@ impl Reusable {
 
         // An idle instance is about to be taken by a request that still counts as waiting.
         self.idle.lock().len() < self.queue.len()
-            && growth.has_room(self.count())
             && growth
                 .rule()
                 .needs_instance(&mut self.backlog.lock(), working, Instant::now())

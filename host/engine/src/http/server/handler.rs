@@ -5,6 +5,7 @@ use std::time::Duration;
 use http::Response;
 use http::header::HOST;
 use http::uri::Scheme;
+use http_body::Body;
 use minicloud_net::monitor::{Cause, Observation};
 use minicloud_net::{Accepted, client_of};
 use tokio::sync::watch;
@@ -14,6 +15,7 @@ use super::activity::Activity;
 use super::client::Client;
 use super::refusal::Refusal;
 use super::response_body::Content;
+use super::uploads::Uploads;
 use crate::guest::store::TaskContext;
 use crate::http::admission::Admission;
 use crate::http::instance::Instances;
@@ -24,6 +26,8 @@ pub struct Handler {
     pub context: Arc<TaskContext>,
     pub admission: Arc<Admission>,
     pub instances: Instances,
+    /// Only for instances that are reused, and handle one request at a time.
+    pub uploads: Option<Uploads>,
     pub draining: watch::Receiver<bool>,
 }
 
@@ -92,7 +96,13 @@ impl Handler {
         measured: Option<&Observation>,
     ) -> Result<Response<Content>, Refusal> {
         let address = client.identify(request.headers_mut());
-        let request = with_authority(request, client.scheme(), &self.context.spec.hostname)?;
+        let mut request = with_authority(request, client.scheme(), &self.context.spec.hostname)?;
+        if let Some(uploads) = &self.uploads
+            && !request.body().is_end_stream()
+        {
+            let body = std::mem::take(request.body_mut());
+            *request.body_mut() = Box::pin(uploads.receive(body)).await;
+        }
 
         let permit = self.admission.enter(client_of(address)).await;
         let permit = Arc::new(permit.map_err(|_| Refusal::QueueFull)?);
