@@ -441,6 +441,8 @@ pub(crate) const SIGN_INS_MAX: usize = 16;
 pub(crate) const SIGN_IN_PATH_BYTES_MAX: usize = 1024;
 /// The longest time that a session from single sign-on can last.
 pub(crate) const SSO_SESSION_LIFE_MAX: Duration = Duration::from_secs(30 * 86_400);
+/// A refused sign-in shows this many characters of the names of the groups that have arrived.
+pub(crate) const SIGN_IN_GROUPS_SHOWN_CHARS_MAX: usize = 300;
 /// The timeout of a request to the provider.
 pub(crate) const PROVIDER_TIMEOUT: Duration = Duration::from_secs(10);
 /// The maximum size of an answer of the provider.

@@ -155,10 +155,34 @@ fn a_private_route_names_its_visitor_on_all_nodes_until_access_is_withdrawn() {
     );
     let (status, last, _) = at(0, "dana").get(&format!("-L {callback}"));
     assert_eq!((status, last), (200, page.clone()));
+    let (status, last, _) = at(0, "dana").get(&format!("-L {callback}"));
+    assert_eq!((status, last), (200, page.clone()), "the back button");
+    let jar = std::fs::read_to_string(site.file("dana")).unwrap();
+    let rest = jar
+        .lines()
+        .filter(|line| !line.contains("__Host-minicloud\t"));
+    std::fs::write(site.file("replay"), Vec::from_iter(rest).join("\n")).unwrap();
     assert_contains(
-        &at(0, "dana").get(&format!("-L {callback}")).2,
+        &at(0, "replay").get(&format!("-L {callback}")).2,
         "invalid_grant",
     );
+
+    // A second tab has replaced the cookie of the first one.
+    let first_tab = at(0, "tabs").consent(&page, "dana@example.com");
+    at(0, "second").get(&page);
+    let is_binder = |line: &&str| line.contains("minicloud-signin");
+    let [tabs, second] =
+        ["tabs", "second"].map(|jar| std::fs::read_to_string(site.file(jar)).unwrap());
+    let merged = tabs
+        .lines()
+        .filter(|line| !is_binder(line))
+        .chain(second.lines().filter(is_binder));
+    std::fs::write(site.file("tabs"), Vec::from_iter(merged).join("\n")).unwrap();
+    let (status, last, _) = at(0, "tabs").get(&format!("-L {first_tab}"));
+    assert_eq!((status, last), (200, page.clone()), "two tabs");
+
+    let (status, _, text) = at(0, "form").get(&format!("-d text=long {page}"));
+    assert!(status == 401 && text.contains("nothing was sent"), "{text}");
 
     let forged = "-H 'X-Forwarded-User: boss' -H 'X_Forwarded_Groups: staff' -H 'Connection: x-forwarded-user' -b theme=dark";
     for node in 0..2 {
@@ -207,7 +231,9 @@ fn a_private_route_names_its_visitor_on_all_nodes_until_access_is_withdrawn() {
     ] {
         let (status, _, text) = at(1, jar).sign_in(page, login);
         assert!(
-            status == 403 && text.contains("has no access"),
+            status == 403
+                && text.contains("has no access")
+                && text.contains("The provider has sent"),
             "{login}: {text}"
         );
     }

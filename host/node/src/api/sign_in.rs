@@ -41,6 +41,7 @@ use super::error::ApiError;
 use super::{Context, Shared};
 use crate::limits::SIGN_IN_TIMEOUT;
 use crate::manager::seal::{SealKey, get_or_fetch_key};
+use provider::Claimed;
 
 pub(super) const CALLBACK_PATH: &str = "/signin/callback";
 const START_PATH: &str = "/signin";
@@ -188,14 +189,17 @@ impl Visit {
             );
         }
 
-        let person = self.identify(&attempt, callback).await?;
-        if self.state.sso().grants_of(&person).is_none() {
-            return Err(self.refuse(&person, "the dashboard").await);
+        if self.was_overtaken(&attempt) {
+            return redirect(START_PATH, None);
+        }
+        let claimed = self.identify(&attempt, callback).await?;
+        if self.state.sso().grants_of(&claimed.person).is_none() {
+            return Err(self.refuse(&claimed, "the dashboard").await);
         }
         let is_exposed = self.state.workers_see_sessions();
         let code = self
             .add_session(
-                person,
+                claimed.person,
                 filled!(Session { is_exposed }),
                 DASHBOARD_LOGIN_LIFE.as_millis() as u64,
             )
@@ -221,21 +225,23 @@ impl Visit {
         }
     }
 
+    /// Whether another tab has begun a sign-in at the same time, and has replaced the cookie. The attempt cannot be
+    /// completed, but a new one can.
+    fn was_overtaken(&self, attempt: &Attempt) -> bool {
+        self.cookie(&binder_cookie())
+            .is_some_and(|binder| Sha256::digest(binder) != Sha256::digest(&attempt.binder))
+    }
+
     /// Asks the provider who the person is.
-    async fn identify(&self, attempt: &Attempt, callback: Callback) -> Result<Identity, Notice> {
-        if self
-            .cookie(&binder_cookie())
-            .is_none_or(|binder| Sha256::digest(binder) != Sha256::digest(&attempt.binder))
-        {
+    async fn identify(&self, attempt: &Attempt, callback: Callback) -> Result<Claimed, Notice> {
+        if self.cookie(&binder_cookie()).is_none() || self.was_overtaken(attempt) {
             return Err(Notice::start_again(
                 "this sign-in has begun in another browser, or this one keeps no cookies",
             ));
         }
         let Some(code) = callback.code else {
-            let error = provider::error_code(callback.error.as_deref());
-            return Err(Notice::start_again(&format!(
-                "the provider has not signed you in ({error})"
-            )));
+            let text = provider::refusal(&self.provider()?, callback.error.as_deref());
+            return Err(Notice(StatusCode::BAD_REQUEST, text));
         };
 
         let busy =
@@ -256,25 +262,24 @@ impl Visit {
             verifier: &attempt.verifier,
             nonce: &attempt.nonce,
         };
-        let mut person = provider::redeem(&provider, secret.as_deref(), proof)
+        provider::redeem(&provider, secret.as_deref(), proof)
             .await
             .map_err(|reason| {
                 warn!(reason, "a sign-in has failed");
                 Notice::start_again(&format!("the sign-in has failed: {reason}"))
-            })?;
-
-        let sso = self.state.sso();
-        person.groups.retain(|group| sso.names_group(group));
-        Ok(person)
+            })
     }
 
     /// Returns the secret of the new session.
     async fn add_session(
         &self,
-        person: Identity,
+        mut person: Identity,
         mut session: Session,
         life_ms: u64,
     ) -> Result<String, Notice> {
+        let sso = self.state.sso();
+        person.groups.retain(|group| sso.names_group(group));
+
         let (api, (text, hash)) = (self.context(&person), secret(&self.shared));
         (session.id, session.secret_hash) = (SessionId(api.random_id()), hash);
         session.identity = Some(Arc::new(person));
@@ -291,9 +296,10 @@ impl Visit {
     }
 
     /// Also records the refusal.
-    async fn refuse(&self, person: &Identity, object: &str) -> Notice {
-        let notice = Notice::no_access(person, object);
-        self.context(person)
+    async fn refuse(&self, claimed: &Claimed, object: &str) -> Notice {
+        let mut notice = Notice::no_access(&claimed.person, object);
+        notice.1 += &format!(". {}", claimed.describe());
+        self.context(&claimed.person)
             .record_refusal(&format!("sign-in {object}"), notice.1.clone())
             .await;
         notice

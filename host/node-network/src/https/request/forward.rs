@@ -63,7 +63,7 @@ pub(super) async fn forward(
             .http
             .has_access_rule(&target.host)
     {
-        let question = Question::new(&target, "", &head.headers, visitor.address);
+        let question = Question::new(&target, "", &head, visitor.address);
         return Box::pin(question.ask(&client.proxy, page)).await;
     }
 
@@ -83,12 +83,7 @@ pub(super) async fn forward(
     }
     let mut admitted = None;
     if let Some(route) = gated.filter(|_| own.is_none()) {
-        let question = Box::new(Question::new(
-            &target,
-            &route,
-            &head.headers,
-            visitor.address,
-        ));
+        let question = Box::new(Question::new(&target, &route, &head, visitor.address));
         match (
             Box::pin(question.check(&client.proxy)).await?,
             &mut recipient,

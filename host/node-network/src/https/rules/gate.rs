@@ -10,6 +10,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use http::header::{ACCEPT, COOKIE, SET_COOKIE};
+use http::request::Parts;
 use http::{HeaderMap, HeaderName, HeaderValue, Request, Response, StatusCode};
 use parking_lot::Mutex;
 use tokio::time::{Instant, sleep, timeout};
@@ -41,6 +42,8 @@ impl GateHeader {
     pub const TARGET: HeaderName = HeaderName::from_static("x-minicloud-target");
     /// The path of the route.
     pub const ROUTE: HeaderName = HeaderName::from_static("x-minicloud-route");
+    /// Present if the method of the request is not safe, as that of a form.
+    pub const SENDS: HeaderName = HeaderName::from_static("x-minicloud-sends");
     /// The task gets these. The node removes all such headers of a client.
     pub const OF_PERSON: [HeaderName; 3] = [
         HeaderName::from_static("x-forwarded-user"),
@@ -78,7 +81,8 @@ pub(in crate::https) enum Verdict {
 }
 
 impl Question {
-    pub fn new(target: &Target, route: &str, request: &HeaderMap, visitor: IpAddr) -> Question {
+    pub fn new(target: &Target, route: &str, head: &Parts, visitor: IpAddr) -> Question {
+        let request = &head.headers;
         let mut headers = HeaderMap::new();
         for (name, value) in [
             (GateHeader::AUTHORITY, target.authority.as_str()),
@@ -88,6 +92,9 @@ impl Question {
             headers.extend(HeaderValue::from_str(value).ok().map(|value| (name, value)));
         }
         headers.extend(request.get(ACCEPT).map(|kinds| (ACCEPT, kinds.clone())));
+        if !head.method.is_safe() {
+            headers.insert(GateHeader::SENDS, HeaderValue::from_static("1"));
+        }
 
         let own = |name: &str| {
             cookie_values(request, name)

@@ -119,6 +119,17 @@ impl Visit {
                     "this preview is private; open it with its link".to_owned(),
                 ))
             }
+            // The way through the provider would turn the request into a GET, without its body.
+            Verdict::Unknown if is_browser && self.header(GateHeader::SENDS).is_some() => {
+                Err(Notice(
+                    StatusCode::UNAUTHORIZED,
+                    format!(
+                        "nothing was sent, because you are not signed in; open https://{}{}/ in a new tab and sign in, then reload this page to send it again",
+                        page.authority,
+                        self.header(GateHeader::ROUTE).unwrap_or_default()
+                    ),
+                ))
+            }
             Verdict::Unknown if is_browser => self.begin(Some(page)).await,
             Verdict::Unknown => Err(Notice(
                 StatusCode::UNAUTHORIZED,
@@ -177,9 +188,15 @@ impl Visit {
         let page = attempt.page.as_ref().filter(|page| page.host == own.host);
         let page = page.ok_or_else(|| Notice::start_again("this sign-in is for another host"))?;
 
-        let person = self.identify(&attempt, callback).await?;
-        if !self.admits(&person, &own.host, None) {
-            return Err(self.refuse(&person, &own.host).await);
+        // The back button repeats the callback, whose code is used up.
+        let first_page = format!("https://{}{}", own.authority, page.path);
+        if self.session(&own.host).is_some() || self.was_overtaken(&attempt) {
+            return redirect(&first_page, None);
+        }
+
+        let claimed = self.identify(&attempt, callback).await?;
+        if !self.admits(&claimed.person, &own.host, None) {
+            return Err(self.refuse(&claimed, &own.host).await);
         }
 
         let life_ms = self.provider()?.session_life_ms;
@@ -187,9 +204,9 @@ impl Visit {
             is_logged_in: true,
             host: Some(own.host)
         });
-        let token = self.add_session(person, session, life_ms).await?;
+        let token = self.add_session(claimed.person, session, life_ms).await?;
         redirect(
-            &format!("https://{}{}", own.authority, page.path),
+            &first_page,
             Some(cookie(GATE_COOKIE, &token, life_ms / 1000)),
         )
     }

@@ -6,6 +6,7 @@
 use std::error::Error;
 use std::net::IpAddr;
 
+use jsonwebtoken::errors::ErrorKind;
 use jsonwebtoken::jwk::Jwk;
 use jsonwebtoken::{Algorithm, DecodingKey, Validation};
 use minicloud_client::types::SetProvider;
@@ -17,9 +18,20 @@ use reqwest::redirect::Policy;
 use reqwest::{Certificate, Client, RequestBuilder, Url};
 use serde_json::Value;
 
-use crate::limits::{PROVIDER_ANSWER_BYTES_MAX, PROVIDER_TIMEOUT};
+use crate::limits::{PROVIDER_ANSWER_BYTES_MAX, PROVIDER_TIMEOUT, SIGN_IN_GROUPS_SHOWN_CHARS_MAX};
 
 const DISCOVERY_PATH: &str = "/.well-known/openid-configuration";
+const GOOGLE: [&str; 2] = ["https://accounts.google.com", "accounts.google.com"];
+/// The domains whose addresses only Google gives out.
+const GMAIL: [&str; 2] = ["@gmail.com", "@googlemail.com"];
+
+/// What the provider says about a person.
+pub(super) struct Claimed {
+    /// With all groups.
+    pub person: Identity,
+    /// Why the address or the groups of the person are missing.
+    pub gaps: Vec<String>,
+}
 
 /// What shows that this sign-in is the one that the cluster has begun.
 pub(super) struct Proof<'a> {
@@ -52,6 +64,12 @@ pub(in crate::api) async fn discover(request: &SetProvider) -> Result<Provider, 
         document.map_err(|reason| format!("cannot read {issuer}{DISCOVERY_PATH}: {reason}"))?;
 
     let announced = document["issuer"].as_str().unwrap_or_default();
+    if announced.contains("{tenantid}") {
+        return Err(
+            "this address of Microsoft Entra is for all tenants; use https://login.microsoftonline.com/TENANT-ID/v2.0, with the id of your tenant"
+                .to_owned(),
+        );
+    }
     if announced.trim_end_matches('/') != issuer {
         return Err(format!(
             "the provider calls itself {:.200}; use that as the issuer",
@@ -117,33 +135,53 @@ pub(super) async fn redeem(
     provider: &Provider,
     secret: Option<&str>,
     proof: Proof<'_>,
-) -> Result<Identity, String> {
+) -> Result<Claimed, String> {
     let client = client(
         &secure_url(&provider.token_endpoint, "token_endpoint")?,
         provider.roots.as_deref(),
     )
     .await?;
-    let tokens = fetch(token_request(&client, provider, secret, &proof)).await?;
-    let keys = fetch(client.get(&provider.jwks_uri)).await?;
+    let about = |endpoint: &str| {
+        let endpoint = endpoint.to_owned();
+        move |reason| format!("cannot read {endpoint}: {reason}")
+    };
+    let tokens = fetch(token_request(&client, provider, secret, &proof)).await;
+    let tokens = tokens.map_err(about(&provider.token_endpoint))?;
+    let keys = fetch(client.get(&provider.jwks_uri)).await;
+    let keys = keys.map_err(about(&provider.jwks_uri))?;
     let token = tokens["id_token"]
         .as_str()
         .ok_or("the provider has sent no ID token")?;
     let claims = verify(provider, token, &keys, proof.nonce)?;
 
     // Many providers put only the subject into the ID token.
-    let is_complete =
-        claims["email_verified"].is_boolean() && !claim(&claims, &provider.groups_claim).is_null();
+    let is_complete = (claims["email_verified"].is_boolean() || is_verified(&claims))
+        && !claim(&claims, &provider.groups_claim).is_null();
     let more = match (&provider.userinfo_endpoint, tokens["access_token"].as_str()) {
         (Some(url), Some(access)) if !is_complete => {
-            fetch(client.get(url).bearer_auth(access)).await?
+            let info = fetch(client.get(url).bearer_auth(access)).await;
+            info.map_err(about(url))?
         }
         _ => claims.clone(),
     };
-    identity(provider, &claims, &more)
+    let person = identity(provider, &claims, &more)?;
+    let gaps = gaps(provider, &person, [&claims, &more]);
+    Ok(Claimed { person, gaps })
+}
+
+/// Explains the error with which the provider has sent the browser back.
+pub(super) fn refusal(provider: &Provider, error: Option<&str>) -> String {
+    match error_code(error) {
+        "invalid_scope" => format!(
+            "the provider does not give this client the scopes '{}' (invalid_scope); an administrator must add them there, or choose others with 'minicloud sso set --scopes'",
+            provider.scopes
+        ),
+        code => format!("the provider has not signed you in ({code}); open the first page again"),
+    }
 }
 
 /// Returns the code of an error of OAuth 2, which a stranger can have chosen.
-pub(super) fn error_code(code: Option<&str>) -> &str {
+fn error_code(code: Option<&str>) -> &str {
     let is_code =
         |code: &&str| code.len() <= 40 && code.bytes().all(|c| c.is_ascii_lowercase() || c == b'_');
     code.filter(is_code).unwrap_or("no reason")
@@ -209,7 +247,11 @@ fn verify(provider: &Provider, token: &str, keys: &Value, nonce: &str) -> Result
             .and_then(|key| DecodingKey::from_jwk(&key).ok());
         if let Some(key) = key.filter(|_| is_meant && decoded.is_err()) {
             decoded = jsonwebtoken::decode::<Value>(token, &key, &validation)
-                .map_err(|error| invalid(&error));
+                .map_err(|error| match error.kind() {
+                    ErrorKind::ImmatureSignature => invalid(&"it is not valid yet; the clock of the provider is ahead of that of the manager"),
+                    ErrorKind::ExpiredSignature => invalid(&"it has expired; the clock of the manager may be ahead of that of the provider"),
+                    _ => invalid(&error),
+                });
         }
     }
 
@@ -231,11 +273,9 @@ fn identity(provider: &Provider, claims: &Value, more: &Value) -> Result<Identit
         .filter(|subject| is_plain(subject) && more["sub"] == *subject);
     let subject = subject.ok_or("the provider has sent an invalid subject")?;
 
-    let is_verified =
-        |source: &&Value| source["email_verified"] == true || source["email_verified"] == "true";
     let email = [claims, more]
         .into_iter()
-        .filter(is_verified)
+        .filter(|source| is_verified(source) && !is_private_at_google(provider, source))
         .find_map(|source| source["email"].as_str());
     let email = email
         .filter(|email| is_plain(email) && email.contains('@'))
@@ -263,6 +303,74 @@ fn identity(provider: &Provider, claims: &Value, more: &Value) -> Result<Identit
         email,
         groups
     }))
+}
+
+/// Microsoft Entra has `xms_edov`, which says that the tenant owns the domain of the address.
+fn is_verified(claims: &Value) -> bool {
+    ["email_verified", "xms_edov"].into_iter().any(|name| {
+        let value = &claims[name];
+        *value == true || *value == "true" || *value == "1"
+    })
+}
+
+/// A private account at Google can have the address of a company, and keeps it when its owner leaves the company.
+/// Only the claim `hd` shows that an organisation manages the account.
+fn is_private_at_google(provider: &Provider, claims: &Value) -> bool {
+    let email = claims["email"]
+        .as_str()
+        .unwrap_or_default()
+        .to_ascii_lowercase();
+    GOOGLE.contains(&provider.issuer.trim_end_matches('/'))
+        && claims["hd"].as_str().is_none_or(str::is_empty)
+        && !GMAIL.iter().any(|domain| email.ends_with(domain))
+}
+
+fn gaps(provider: &Provider, person: &Identity, sources: [&Value; 2]) -> Vec<String> {
+    let mut gaps = Vec::new();
+    let mut addresses = sources.iter().filter_map(|it| it["email"].as_str());
+    match addresses.find(|email| is_plain(email)) {
+        _ if person.email.is_some() => {}
+        Some(email)
+            if sources
+                .iter()
+                .any(|it| is_verified(it) && is_private_at_google(provider, it)) =>
+        {
+            gaps.push(format!(
+                "the address {email} of a private Google account, which no organisation manages"
+            ));
+        }
+        Some(email) => gaps.push(format!("the address {email}, but not that it is verified")),
+        None => gaps.push("no address".to_owned()),
+    }
+
+    // Microsoft Entra replaces more than 200 groups with one of these.
+    let is_cut = |claims: &&Value| {
+        !claims["_claim_names"][&provider.groups_claim].is_null() || claims["hasgroups"] == true
+    };
+    if sources.iter().any(is_cut) {
+        gaps.push("a note that the person has too many groups for a token".to_owned());
+    } else if person.groups.is_empty() {
+        gaps.push(format!(
+            "no groups in the claim '{}'",
+            provider.groups_claim
+        ));
+    }
+    gaps
+}
+
+impl Claimed {
+    /// Says what has arrived, so that an administrator can write a rule for it.
+    pub(super) fn describe(&self) -> String {
+        let mut parts = self.gaps.clone();
+        let groups = self.person.groups.iter().filter(|group| is_plain(group));
+        let groups = Vec::from_iter(groups.map(String::as_str)).join(", ");
+        if !groups.is_empty() {
+            parts.push(format!(
+                "the groups {groups:.SIGN_IN_GROUPS_SHOWN_CHARS_MAX$}"
+            ));
+        }
+        format!("The provider has sent {}", parts.join(", and "))
+    }
 }
 
 fn claim<'a>(claims: &'a Value, name: &str) -> &'a Value {

@@ -78,3 +78,60 @@ fn only_a_verified_address_names_a_person() {
     );
     assert!(identity(&provider(), &json!({"sub": "other"}), &more).is_err());
 }
+
+fn claimed(issuer: &str, claims: &Value) -> Claimed {
+    let mut provider = provider();
+    (provider.issuer, provider.groups_claim) = (issuer.to_owned(), "groups".to_owned());
+    let person = identity(&provider, claims, claims).unwrap();
+    let gaps = gaps(&provider, &person, [claims, claims]);
+    Claimed { person, gaps }
+}
+
+#[test]
+fn a_private_google_account_does_not_belong_to_the_domain_of_its_address() {
+    let google = |claims: Value| claimed("https://accounts.google.com", &claims);
+    let private = google(json!({"sub": "1", "email": "a+old@example.com", "email_verified": true}));
+    assert_eq!(private.person.email, None);
+    assert!(
+        private
+            .describe()
+            .contains("a+old@example.com of a private Google account")
+    );
+
+    for claims in [
+        json!({"sub": "1", "email": "a@example.com", "email_verified": true, "hd": "example.com"}),
+        json!({"sub": "1", "email": "a@gmail.com", "email_verified": true}),
+    ] {
+        assert_eq!(google(claims.clone()).person.name(), claims["email"]);
+    }
+}
+
+#[test]
+fn a_refusal_says_what_the_provider_has_sent() {
+    let entra = json!({"sub": "1", "email": "a@example.com", "xms_edov": true, "_claim_names": {"groups": "src1"}});
+    let entra = claimed("https://id.test", &entra);
+    assert_eq!(entra.person.name(), "a@example.com");
+    assert!(entra.describe().contains("too many groups"));
+
+    let other = json!({"sub": "1", "email": "a@example.com", "email_verified": false, "groups": ["/operations"]});
+    assert_eq!(
+        claimed("https://id.test", &other).describe(),
+        "The provider has sent the address a@example.com, but not that it is verified, and the groups /operations"
+    );
+    assert!(refusal(&provider(), Some("invalid_scope")).contains("--scopes"));
+}
+
+#[test]
+fn a_token_from_the_future_is_blamed_on_the_clock() {
+    let pair = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
+    let (key, header) = (
+        EncodingKey::from_ec_der(&pair.serialize_der()),
+        Header::new(Algorithm::ES256),
+    );
+    let keys = json!({"keys": [Jwk::from_encoding_key(&key, header.alg).unwrap()]});
+    let claims = json!({"iss": "https://id.test", "aud": "cloud", "sub": "7", "nbf": 1u64 << 39, "exp": 1u64 << 40});
+
+    let token = jsonwebtoken::encode(&header, &claims, &key).unwrap();
+    let error = verify(&provider(), &token, &keys, "n").unwrap_err();
+    assert!(error.contains("the clock of the provider"), "{error}");
+}
