@@ -9,6 +9,7 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use crate::support::s3::S3;
 use crate::support::{Cluster, DNS_PORT, Node, guest, quote, wait_for, wait_until};
+use crate::watching::why::says;
 
 const PASSPHRASE: &str = "correct horse";
 
@@ -139,10 +140,7 @@ fn a_restored_copy_does_not_take_the_workers_of_the_original() {
     fs::write(volume.path().join("file"), "linked").unwrap();
     fs::hard_link(volume.path().join("file"), volume.path().join("link")).unwrap();
 
-    cluster.nodes[0].ok(&format!(
-        "backup create --all-volumes {options} {}",
-        quote(&backup)
-    ));
+    cluster.nodes[0].ok(&format!("backup create {options} {}", quote(&backup)));
 
     cluster.add_node();
     let copy = &cluster.nodes[3];
@@ -166,6 +164,14 @@ fn a_restored_copy_does_not_take_the_workers_of_the_original() {
     for hostname in ["node1", "node2", "node3"] {
         assert!(original.sees(hostname, "ready"), "{hostname}");
     }
+
+    cluster.nodes[2].ok("stop");
+    wait_until("the worker is down", || original.sees("node3", "down"));
+    let error = original.refused(&format!("backup create {options} {}", quote(&backup)));
+    assert!(
+        error.contains("whose nodes are not available: far"),
+        "{error}"
+    );
 }
 
 #[test]
@@ -187,7 +193,7 @@ fn a_backup_is_complete_or_an_error() {
     first.ok("tag rng dice:v1");
 
     let create = format!("backup create {options} {}", quote(&backup));
-    let output = first.cli(&create);
+    let output = first.cli(&format!("{create} --no-volumes"));
     let warnings = String::from_utf8_lossy(&output.stderr).into_owned();
     assert!(output.status.success(), "{warnings}");
     assert!(
@@ -226,8 +232,16 @@ fn a_backup_is_complete_or_an_error() {
     assert!(error.contains("incomplete or damaged"), "{error}");
     assert!(!new.data_dir.exists(), "a failed restore leaves no files");
 
-    // A volume without its data starts empty.
+    // A volume without its data waits, until the user gives it up.
     restore(new, new, &backup, &options);
+    says(new, "", &["Volume cache has no data", "volume rm cache"]);
+    wait_until("the task waits", || {
+        new.ok("service ps --no-trunc cache")
+            .contains("has no data")
+    });
+    assert!(new.running("cache").is_empty());
+    new.ok("volume rm cache");
+    new.ok("volume create cache");
     wait_until("the service runs", || new.running("cache").len() == 1);
 
     // The new node knows no other node, so it can have images only from the backup.

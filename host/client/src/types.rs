@@ -41,7 +41,7 @@ use utoipa::ToSchema;
 pub use automation::{
     BackupSchedule, PlannedMove, Rebalance, RunStarted, ScheduleStatus, SetBackupSchedule,
 };
-pub use backup::{BackupNode, BackupSummary, BackupVolume, CreateBackup};
+pub use backup::{BackupNode, BackupSummary, BackupVolume, CreateBackup, Omission};
 pub use certificate::{AddCertificate, CertificateDetail};
 pub use cluster::{
     Info, JoinToken, LeaderSummary, Left, ManagerSummary, UpdateCluster, UpdateSettings, Version,

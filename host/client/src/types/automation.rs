@@ -63,8 +63,11 @@ pub struct SetBackupSchedule {
     pub timezone: Option<String>,
     /// The default is seven days.
     pub retention_ms: Option<u64>,
+    /// The default is all volumes that have no continuous backup.
     pub volumes: Vec<String>,
     pub all_volumes: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub no_volumes: bool,
     /// Whether to use the folder of a schedule that a restore of the cluster has paused.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub take_over: bool,

@@ -11,12 +11,16 @@ use utoipa::ToSchema;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CreateBackup {
-    /// Names or ids of the volumes whose data the backup contains.
+    /// Names or ids of the volumes whose data the backup contains. The default is all volumes that have no
+    /// continuous backup.
     #[serde(default)]
     pub volumes: Vec<String>,
     /// Whether the backup contains the data of all volumes.
     #[serde(default)]
     pub all_volumes: bool,
+    /// Whether the backup contains the data of no volume.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub no_volumes: bool,
 }
 
 /// What a backup contains.
@@ -57,4 +61,16 @@ pub struct BackupVolume {
     pub node: Option<String>,
     /// Whether the backup contains the data.
     pub has_data: bool,
+    /// Why the data is not in the backup, if the request has left the choice of volumes to the node.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub omission: Option<Omission>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Omission {
+    /// The volume has a continuous backup.
+    Continuous,
+    /// The backup should have the data, but the node of the volume was not available.
+    Unavailable,
 }

@@ -21,9 +21,12 @@ pub struct BackupPlan {
     pub schedule: Schedule,
     /// Older backups are removed after each complete one.
     pub retention_ms: u64,
-    /// The volumes whose data the backups contain.
+    /// The volumes whose data the backups contain. The default is all that have no continuous backup.
     pub volumes: Vec<String>,
     pub all_volumes: bool,
+    /// Whether the backups contain the data of no volume. This needs the cluster version 0.6.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub no_volumes: bool,
 }
 
 /// What has come of the attempts so far.

@@ -13,6 +13,12 @@ impl Volume {
     pub fn as_snapshot(&self) -> Option<(&str, &str)> {
         self.spec.name.split_once(SNAPSHOT_SEPARATOR)
     }
+
+    /// Whether the cluster continues from a backup that lacks the data of this volume. No node fills it, and its
+    /// tasks wait until a user restores or removes it.
+    pub fn awaits_data(&self) -> bool {
+        self.is_filling && self.node.is_none()
+    }
 }
 
 impl ClusterState {

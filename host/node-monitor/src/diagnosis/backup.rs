@@ -34,9 +34,22 @@ impl Situation {
         Some(Finding::problem(Kind::BackupFailing, summary, advice))
     }
 
-    /// Only a restore of the cluster leaves an incomplete volume that has a backup.
+    /// Only a restore of the cluster leaves an incomplete volume that has a backup, or no node.
     pub(super) fn of_unrestored(&self, volume: &Volume) -> Option<Finding> {
-        let (name, url) = (&volume.spec.name, &volume.backup.as_ref()?.url);
+        let name = &volume.spec.name;
+        if volume.awaits_data() {
+            return Some(Finding::problem(
+                Kind::LacksCopies,
+                format!(
+                    "Volume {name} has no data, because the backup from which the cluster was restored does not contain it. Its tasks wait."
+                ),
+                format!(
+                    "Restore the cluster from a backup that has the volume. To start without data, run 'minicloud volume rm {name}' and 'minicloud volume create {name}'."
+                ),
+            ));
+        }
+
+        let url = &volume.backup.as_ref()?.url;
         Some(Finding::problem(
             Kind::BackupFailing,
             format!(

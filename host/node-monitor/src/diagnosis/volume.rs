@@ -33,7 +33,7 @@ impl Situation {
                 .map(|id| node_name(&self.state, *id)),
         );
         match (volume.node, nodes.len()) {
-            _ if volume.is_filling && volume.backup.is_some() => {}
+            _ if volume.awaits_data() || (volume.is_filling && volume.backup.is_some()) => {}
             _ if volume.is_filling => sentences.push(format!("Volume {name} does not have all its data yet, because a clone or a restore runs or was interrupted.")),
             (None, _) => sentences.push(format!("Volume {name} is on no node yet. It gets one with its first task.")),
             _ if shortage(&self.state, volume).is_some() => {}

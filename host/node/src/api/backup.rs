@@ -2,13 +2,16 @@
 //! The data of volumes is read while the response is sent.
 pub mod schedule;
 
+use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::sync::Arc;
 
 use axum::http::HeaderMap;
 use axum::response::Response;
 use bytes::Bytes;
-use minicloud_client::types::{BackupNode, BackupSummary, BackupVolume, CreateBackup, ErrorKind};
+use minicloud_client::types::{
+    BackupNode, BackupSummary, BackupVolume, CreateBackup, ErrorKind, Omission,
+};
 use minicloud_core::id::VolumeId;
 use minicloud_core::spec::FileKind;
 use minicloud_core::state::{ClusterState, Volume};
@@ -20,6 +23,7 @@ use super::access::Caller;
 use super::error::ApiError;
 use super::extract::Body;
 use super::task::node_name;
+use super::volume::backup::stored_access;
 use super::volume::{has_left, is_listed};
 use super::{Context, Shared, State, archive};
 use crate::backup::{self, Contents, VolumeData};
@@ -74,8 +78,16 @@ pub(super) async fn run_schedule(shared: Arc<Shared>) {
 
 async fn begin(api: Arc<Context>, request: &CreateBackup) -> Result<Archive, ApiError> {
     let state = api.read().await?;
-    let volumes = chosen_volumes(&state, request)?;
-    let contents = collect(&api, state, &volumes).await?;
+    check_choice(request)?;
+    let (volumes, omissions) = if *request == CreateBackup::default() {
+        unprotected_volumes(&api, &state).await
+    } else {
+        (chosen_volumes(&state, request)?, BTreeMap::new())
+    };
+    let mut contents = collect(&api, state, &volumes).await?;
+    for volume in &mut contents.summary.volumes {
+        volume.omission = omissions.get(&volume.id).copied();
+    }
     let summary = contents.summary.clone();
 
     let (pieces, received) = mpsc::channel(PIECES_WAITING_MAX);
@@ -172,32 +184,74 @@ async fn collect(
     })
 }
 
-/// Returns the volumes whose data the backup contains. Fails if the user has named a volume whose
+/// Fails if the request both chooses volumes and wants none.
+fn check_choice(request: &CreateBackup) -> Result<(), ApiError> {
+    if request.no_volumes && (request.all_volumes || !request.volumes.is_empty()) {
+        return Err(ApiError::invalid(
+            "no_volumes contradicts volumes and all_volumes; remove one of them",
+        ));
+    }
+    Ok(())
+}
+
+/// Returns the volumes whose data no continuous backup saves, and why others are left out.
+async fn unprotected_volumes(
+    api: &Context,
+    state: &ClusterState,
+) -> (Vec<Arc<Volume>>, BTreeMap<VolumeId, Omission>) {
+    let (mut chosen, mut omissions) = (Vec::new(), BTreeMap::new());
+    for volume in state.volumes.values() {
+        if !is_backed_up(state, volume) || volume.is_filling {
+            continue;
+        }
+
+        // A paused backup lacks all changes since the restore of the cluster.
+        let access = stored_access(api, state, volume).await;
+        if access.is_ok_and(|access| !access.is_paused) {
+            omissions.insert(volume.id, Omission::Continuous);
+        } else if is_available(state, volume) {
+            chosen.push(volume.clone());
+        } else {
+            omissions.insert(volume.id, Omission::Unavailable);
+        }
+    }
+    (chosen, omissions)
+}
+
+fn is_available(state: &ClusterState, volume: &Volume) -> bool {
+    match volume.node {
+        _ if volume.is_filling => false,
+        Some(node) => {
+            let has_leader = volume.roles().is_some_and(|set| set.has_leader());
+            has_leader && state.nodes.get(&node).is_some_and(|node| node.is_ready())
+        }
+        None => true,
+    }
+}
+
+/// Returns the volumes that the request names. Fails if the user has named a volume whose
 /// node is not available. If the user wants all volumes, such volumes are left out, and the summary
 /// shows that their data is missing.
 fn chosen_volumes(
     state: &ClusterState,
     request: &CreateBackup,
 ) -> Result<Vec<Arc<Volume>>, ApiError> {
-    let is_available = |volume: &Volume| match volume.node {
-        Some(_) if volume.is_filling => false,
-        Some(node) => {
-            let has_leader = volume.roles().is_some_and(|set| set.has_leader());
-            has_leader && state.nodes.get(&node).is_some_and(|node| node.is_ready())
-        }
-        None => true,
-    };
-
     let mut chosen = Vec::new();
     if request.all_volumes {
         let volumes = state.volumes.values();
         let available =
-            volumes.filter(|volume| is_backed_up(state, volume) && is_available(volume));
+            volumes.filter(|volume| is_backed_up(state, volume) && is_available(state, volume));
         chosen.extend(available.cloned());
     }
     for name in &request.volumes {
         let volume = state.find_volume(name)?;
-        if !is_available(volume) {
+        if volume.is_filling {
+            return Err(ApiError::conflict(format!(
+                "volume '{}' does not have its data yet; leave it out",
+                volume.spec.name
+            )));
+        }
+        if !is_available(state, volume) {
             let node = node_name(state, volume.node).unwrap_or_default();
             return Err(ApiError::unavailable(format!(
                 "volume '{}' is on node {node}, which is not available; start the node, or leave out the volume",
@@ -236,6 +290,7 @@ fn summary(
             name: volume.spec.name.clone(),
             node: node_name(state, volume.node),
             has_data: is_chosen(volume.id),
+            omission: None,
         });
     }
     volumes.sort_by(|a, b| a.name.cmp(&b.name));

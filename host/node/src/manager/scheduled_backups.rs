@@ -10,7 +10,7 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use minicloud_backup::archive::Packer;
 use minicloud_backup::s3::{explain, open_store};
-use minicloud_client::types::{BACKUP_PAUSED, BackupSummary, BucketAccess, CreateBackup};
+use minicloud_client::types::{BACKUP_PAUSED, BackupSummary, BucketAccess, CreateBackup, Omission};
 use minicloud_core::automation::{
     AutomationCommand, BackupOutcome, BackupPlan, SavedBackup, ScheduledBackups,
 };
@@ -115,6 +115,7 @@ async fn back_up(
     let request = CreateBackup {
         volumes: plan.volumes.clone(),
         all_volumes: plan.all_volumes,
+        no_volumes: plan.no_volumes,
     };
     let (summary, pieces) = (uploader.begin)(request).await?;
 
@@ -217,10 +218,9 @@ fn lacks(summary: &BackupSummary, plan: &BackupPlan) -> Option<String> {
         ));
     }
 
-    let missing = summary
-        .volumes
-        .iter()
-        .filter(|volume| plan.all_volumes && !volume.has_data);
+    let missing = summary.volumes.iter().filter(|volume| {
+        (plan.all_volumes && !volume.has_data) || volume.omission == Some(Omission::Unavailable)
+    });
     let names = Vec::from_iter(missing.map(|volume| volume.name.as_str())).join(", ");
     (!names.is_empty()).then(|| {
         format!("the last backup lacks these volumes, whose nodes were not available: {names:.500}")

@@ -1,6 +1,7 @@
 //! Writes the data directory of a new manager that continues a cluster from a backup. The caller
 //! then starts the node like any other. The start moves the volumes to their place.
 mod buckets;
+mod waiting;
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
@@ -54,6 +55,8 @@ pub struct RestoreReport {
     pub continuous: Vec<ContinuousVolume>,
     /// The paths to which the cluster does not write until they are taken over.
     pub paused: Vec<String>,
+    /// The volumes without a continuous backup whose data is lost. Their tasks wait.
+    pub waiting: Vec<String>,
 }
 
 /// Like [`restore_with_report`], but returns only the summary of the backup.
@@ -93,6 +96,7 @@ pub async fn restore_with_report(
         summary,
         continuous: Vec::new(),
         paused: Vec::new(),
+        waiting: Vec::new(),
     };
     create(env, dir, unpacked, &options, listen.port(), &mut report).await?;
     Ok(report)
@@ -271,6 +275,7 @@ async fn create(
         node,
     };
     buckets.restore(&mut state, report).await?;
+    report.waiting = waiting::hold_back_lost_volumes(&unpacked.state, &mut state, node, dir.path());
     let cluster = state
         .cluster
         .as_ref()
@@ -370,6 +375,7 @@ mod tests {
                 name: name.clone(),
                 node: Some("lost".to_owned()),
                 has_data: true,
+                omission: None,
             });
             let spec = VolumeSpec {
                 name,

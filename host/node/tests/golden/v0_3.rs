@@ -44,6 +44,7 @@ pub fn backup(state: ClusterState) -> Contents {
             name: "data".to_owned(),
             node: Some("node1".to_owned()),
             has_data: false,
+            omission: None,
         }],
         images: vec![Digest([1; 32])],
         missing_images: vec![Digest([2; 32])],

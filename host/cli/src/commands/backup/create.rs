@@ -1,8 +1,8 @@
 //! `backup create`: receives the backup from the node, and compresses, encrypts and stores it.
-use anyhow::{Context, anyhow};
+use anyhow::{Context, anyhow, ensure};
 use clap::Args;
 use minicloud_backup::archive::{self, Packer};
-use minicloud_client::types::{BackupSummary, CreateBackup};
+use minicloud_client::types::{BackupSummary, CreateBackup, Omission};
 use minicloud_client::{Client, ClientError, Download};
 
 use crate::backup::{Output, PassphraseArgs, Place, missing};
@@ -16,20 +16,23 @@ const SUMMARY_BYTES_MAX: usize = 16 << 20;
 #[derive(Args, Debug)]
 #[command(after_help = "\
 Examples:
-  minicloud backup create --all-volumes cloud.backup
+  minicloud backup create cloud.backup
   minicloud backup create --passphrase-file secret s3://backups/cloud
   minicloud init --from-backup cloud.backup
 
-The cluster continues to work while the backup is created. It contains each volume as it is at one instant. \
+The cluster continues to work while the backup is created. It contains each volume that has no continuous backup, as it is at one instant. \
 For s3://, set AWS_ACCESS_KEY_ID, \
 AWS_SECRET_ACCESS_KEY, and AWS_REGION or AWS_ENDPOINT_URL, or use a profile in ~/.aws, which AWS_PROFILE selects.")]
 pub struct Create {
-    /// Include the data of this volume; can be repeated
+    /// Include the data of only this volume; can be repeated
     #[arg(long, value_name = "NAME")]
     volume: Vec<String>,
-    /// Include the data of all volumes
+    /// Include the data of all volumes, also of those that have a continuous backup
     #[arg(long)]
     all_volumes: bool,
+    /// Include the data of no volume
+    #[arg(long, conflicts_with_all = ["volume", "all_volumes"])]
+    no_volumes: bool,
     #[command(flatten)]
     passphrase: PassphraseArgs,
     /// File to create, s3://BUCKET/PATH, or '-' for standard output
@@ -49,6 +52,7 @@ impl Create {
         let request = CreateBackup {
             volumes: self.volume,
             all_volumes: self.all_volumes,
+            no_volumes: self.no_volumes,
         };
         let download = client.create_backup(&request).await?;
 
@@ -84,7 +88,7 @@ impl Create {
         };
         finished.with_context(|| format!("cannot create {}", self.place))?;
         report(&written, &self.place, request.all_volumes);
-        Ok(())
+        written.summary.as_ref().map_or(Ok(()), check_complete)
     }
 }
 
@@ -152,6 +156,22 @@ fn report(written: &Written, place: &Place, wants_all_volumes: bool) {
         "use --volume or --all-volumes to include it"
     };
     if let Some(summary) = &written.summary {
-        warn(&missing(summary, |volume| !volume.has_data, advice));
+        warn(&missing(
+            summary,
+            |volume| !volume.has_data && volume.omission.is_none(),
+            advice,
+        ));
     }
+}
+
+/// The file stays, because it is better than none. But a script must not take it for a complete backup.
+fn check_complete(summary: &BackupSummary) -> anyhow::Result<()> {
+    let volumes = summary.volumes.iter();
+    let lacking = volumes.filter(|volume| volume.omission == Some(Omission::Unavailable));
+    let names = Vec::from_iter(lacking.map(|volume| volume.name.as_str())).join(", ");
+    ensure!(
+        names.is_empty(),
+        "the backup lacks these volumes, whose nodes are not available: {names}; start the nodes and create it again, or choose the volumes with --volume or --no-volumes"
+    );
+    Ok(())
 }

@@ -20,7 +20,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 #[derive(Args, Debug)]
 #[command(after_help = "\
 Examples:
-  minicloud backup schedule --all-volumes '0 3 * * *' s3://backups/cloud
+  minicloud backup schedule '0 3 * * *' s3://backups/cloud
   minicloud backup schedule
   minicloud backup schedule off
 
@@ -33,12 +33,15 @@ pub struct Schedule {
     /// Remove backups after this time [default: 7d]
     #[arg(long, value_name = "DURATION", value_parser = parse::duration_ms, requires = "url")]
     retention: Option<u64>,
-    /// Include the data of this volume; can be repeated
+    /// Include the data of only this volume; can be repeated [default: all that have no continuous backup]
     #[arg(long, value_name = "NAME", requires = "url")]
     volume: Vec<String>,
-    /// Include the data of all volumes
+    /// Include the data of all volumes, also of those that have a continuous backup
     #[arg(long, requires = "url")]
     all_volumes: bool,
+    /// Include the data of no volume
+    #[arg(long, requires = "url", conflicts_with_all = ["volume", "all_volumes"])]
+    no_volumes: bool,
     #[command(flatten)]
     passphrase: PassphraseArgs,
     /// Do not wait for the first backup
@@ -98,6 +101,7 @@ impl Schedule {
             retention_ms: self.retention,
             volumes: self.volume.clone(),
             all_volumes: self.all_volumes,
+            no_volumes: self.no_volumes,
             take_over: self.take_over,
         });
         client.set_backup_schedule(&request).await?;
@@ -122,9 +126,8 @@ fn describe(status: &BackupSchedule, now: Timestamp) -> String {
     let (plan, span) = (&status.plan, |time: Duration| duration(time).to_lowercase());
     let volumes = match plan.volumes.join(", ") {
         _ if plan.all_volumes => "all".to_owned(),
-        names if names.is_empty() => {
-            "none; use --volume or --all-volumes to include their data".to_owned()
-        }
+        _ if plan.no_volumes => "none".to_owned(),
+        names if names.is_empty() => "all that have no continuous backup".to_owned(),
         names => names,
     };
     let last = status

@@ -55,6 +55,9 @@ impl Init {
 
         let is_continuous = |name: &str| report.continuous.iter().any(|volume| volume.name == name);
         (report.summary.volumes).retain(|volume| !is_continuous(&volume.name));
+        let is_lost = |volume: &BackupVolume| report.waiting.contains(&volume.name);
+        let advice = "their tasks wait, and 'minicloud why' shows how to continue";
+        warn(&backup::missing(&report.summary, is_lost, advice));
         warn(&warnings(&report.summary, keep_workers, advertised));
         report.continuous.iter().for_each(print_source);
         if !report.paused.is_empty() {
@@ -107,8 +110,8 @@ fn print_source(
     }
 }
 
-/// Returns warnings about missing volumes and images, about volumes whose data in the backup is not
-/// used, and about workers that cannot find the new manager.
+/// Returns warnings about volumes whose data in the backup is not used, and about
+/// workers that cannot find the new manager.
 fn warnings(summary: &BackupSummary, keep_workers: bool, address: SocketAddr) -> Vec<String> {
     let is_kept = |hostname: &Option<String>| {
         let mut nodes = summary.nodes.iter();
@@ -116,9 +119,7 @@ fn warnings(summary: &BackupSummary, keep_workers: bool, address: SocketAddr) ->
             && nodes
                 .any(|node| Some(&node.hostname) == hostname.as_ref() && node.role == Role::Worker)
     };
-    let is_lost =
-        |volume: &BackupVolume| !volume.has_data && volume.node.is_some() && !is_kept(&volume.node);
-    let mut warnings = backup::missing(summary, is_lost, "they are empty now");
+    let mut warnings = Vec::new();
 
     let mut unused = Vec::new();
     for volume in summary.volumes.iter().filter(|volume| volume.has_data) {
@@ -174,6 +175,7 @@ mod tests {
             name: name.to_owned(),
             node: Some(node.to_owned()),
             has_data: true,
+            omission: None,
         };
         let summary = BackupSummary {
             format: 1,

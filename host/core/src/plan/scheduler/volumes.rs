@@ -25,6 +25,11 @@ pub(super) fn holder(state: &ClusterState, task: &Task) -> Result<Option<NodeId>
         if let Some(refusal) = state.refusal_of_mount(task.service, volume) {
             return Err(refusal);
         }
+        if volume.awaits_data() {
+            return Err(format!(
+                "volume '{name}' has no data since the cluster was restored; see 'minicloud why {name}'"
+            ));
+        }
         let Some(node) = volume.node else {
             continue;
         };

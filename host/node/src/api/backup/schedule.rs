@@ -1,11 +1,12 @@
 //! The settings of the scheduled backups of the cluster.
 use axum::Json;
 use minicloud_client::types::{
-    BACKUP_PAUSED, BackupSchedule, Changed, ErrorKind, SetBackupSchedule,
+    BACKUP_PAUSED, BackupSchedule, Changed, CreateBackup, ErrorKind, SetBackupSchedule,
 };
 use minicloud_core::automation::{AutomationCommand, BackupPlan, Schedule};
 use minicloud_core::filled;
 use minicloud_core::limits::BACKUP_RETENTION_DEFAULT;
+use minicloud_core::version::ClusterVersion;
 
 use super::super::State;
 use super::super::automation::change;
@@ -75,6 +76,17 @@ pub async fn set(
         )));
     }
 
+    super::check_choice(&CreateBackup {
+        volumes: request.volumes.clone(),
+        all_volumes: request.all_volumes,
+        no_volumes: request.no_volumes,
+    })?;
+    if request.no_volumes && state.cluster_version() < ClusterVersion::V0_6 {
+        return Err(ApiError::conflict(
+            "--no-volumes needs version 0.6 on all managers; upgrade them first",
+        ));
+    }
+
     let mut volumes = Vec::new();
     for name in &request.volumes {
         volumes.push(state.find_volume(name)?.spec.name.clone());
@@ -91,6 +103,7 @@ pub async fn set(
             .unwrap_or(BACKUP_RETENTION_DEFAULT.as_secs() * 1_000),
         volumes,
         all_volumes: request.all_volumes,
+        no_volumes: request.no_volumes,
     });
     change(
         &api,

@@ -193,7 +193,7 @@ fn check_interval(interval_ms: Option<u64>) -> Result<(), ApiError> {
     Ok(())
 }
 
-pub(super) async fn stored_access(
+pub(in crate::api) async fn stored_access(
     api: &Context,
     state: &ClusterState,
     volume: &Volume,

@@ -50,8 +50,8 @@ pub async fn restore(
     let old = state
         .volume_named(&name)
         .or_else(|| state.volumes.get(&name.parse::<VolumeId>().ok()?));
-    // An incomplete volume with a backup waits for this restore, and keeps its settings.
-    let old = old.filter(|old| !old.is_filling || old.backup.is_some());
+    // After a restore of the cluster, an incomplete volume waits for this one, and keeps its settings.
+    let old = old.filter(|old| !old.is_filling || old.backup.is_some() || old.awaits_data());
     let old = old.filter(|old| !old.removing && old.as_snapshot().is_none());
     let name = old.map_or(name, |old| old.spec.name.clone());
 
