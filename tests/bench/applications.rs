@@ -40,7 +40,7 @@ pub fn start_database(cluster: &Cluster, statements: &str) -> anyhow::Result<()>
     let node = &cluster.nodes[0];
     node.ok("network create --attachable back")?;
     node.ok(&format!(
-        "service create --name db --network back -p {DATABASE_PORT}:80 \
+        "service create --name db --network back -p {DATABASE_PORT}:80 -e SQLITE_PUBLIC=1 \
          --mount source={DATABASE_VOLUME},target=/data sqlite"
     ))?;
     node.ok(&format!("sql db {}", shlex::try_quote(statements)?))?;

@@ -1,6 +1,8 @@
 //! Ordinary mistakes with projects, which must neither publish nor lose anything.
 mod archives;
+mod changes;
 mod deployments;
+mod exposure;
 mod ownership;
 mod private;
 mod unused_data;

@@ -144,6 +144,37 @@ fn a_project_can_be_stopped_started_and_taken_down() {
 }
 
 #[test]
+fn a_node_stays_while_another_project_prepares_its_images() {
+    let (cluster, path) = project("services: {web: {image: rng}}\n");
+    let node = &cluster.nodes[0];
+    let registry = TcpListener::bind((node.ip, 0)).unwrap();
+    let slow = cluster.folder().join("slow.yml");
+    let image = format!("{}/web", registry.local_addr().unwrap());
+    std::fs::write(&slow, format!("services: {{web: {{image: '{image}'}}}}")).unwrap();
+
+    let up = format!(
+        "compose -p first -f {} up -d --address {}",
+        quote(&slow),
+        node.ip
+    );
+    let _first = Background::start(node.command(&up));
+    registry.set_nonblocking(true).unwrap();
+    let _pull = wait_for("the first project pulls its image", || {
+        registry.accept().ok()
+    });
+
+    let second = format!("compose -p second -f {}", quote(&path));
+    node.ok(&format!("{second} up -d"));
+    let down = node.cli(&format!("{second} down"));
+    let report = String::from_utf8_lossy(&down.stderr);
+    assert!(
+        report.contains("a command of the project first uses it"),
+        "{report}"
+    );
+    assert!(node.is_running());
+}
+
+#[test]
 fn the_last_project_to_go_down_stops_the_node() {
     let (cluster, path) =
         project("services: {web: {image: rng, volumes: ['data:/data']}}\nvolumes: {data: {}}\n");

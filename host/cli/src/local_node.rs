@@ -4,6 +4,7 @@ pub mod connect;
 pub mod data_dir;
 pub mod resting;
 pub mod stop;
+pub mod users;
 
 #[cfg(has_node)]
 mod hidden;

@@ -21,10 +21,10 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::automation::AutomationCommand;
-use crate::command::Command;
+use crate::command::{Command, Rejection};
 use crate::deployment::{Deployment, DeploymentFailure};
 use crate::id::{DeploymentId, FileId, Index, NetworkId, PreviewId};
-use crate::limits::PREVIEW_DISK_RESERVED_BYTES_MAX;
+use crate::limits::{PREVIEW_DISK_RESERVED_BYTES_MAX, PREVIEW_NAME_CHARS_MAX};
 use crate::spec::{FileSpec, NetworkSpec};
 use crate::time::Timestamp;
 
@@ -34,6 +34,23 @@ pub use settings::{Allowance, PreviewSettings};
 /// deleted volumes.
 pub fn disk_reserve(total_bytes: u64) -> u64 {
     PREVIEW_DISK_RESERVED_BYTES_MAX.min(total_bytes / 2)
+}
+
+/// Checks the name that a user gives to a preview.
+pub fn check_name(name: &str) -> Result<(), Rejection> {
+    let is_allowed = |c: u8| c.is_ascii_lowercase() || c.is_ascii_digit() || c == b'-';
+    if (1..=PREVIEW_NAME_CHARS_MAX).contains(&name.len())
+        && name.bytes().all(is_allowed)
+        && name.trim_matches('-') == name
+        && !name.contains(HOST_SEPARATOR)
+    {
+        return Ok(());
+    }
+
+    Err(Rejection::Invalid(format!(
+        "invalid name '{:.100}' for a preview: use at most {PREVIEW_NAME_CHARS_MAX} lowercase letters, digits and single hyphens, such as pr-42",
+        name.escape_debug().to_string()
+    )))
 }
 
 /// The label of a volume that the leader clones for a preview. Its value is the id of the preview.

@@ -94,6 +94,26 @@ impl ServiceSpec {
         !self.ports.is_empty() || !self.routes.is_empty()
     }
 
+    /// Returns the order in which `config`, the settings for updates or for rollbacks, replaces tasks.
+    pub fn update_order(&self, config: &UpdateConfig) -> UpdateOrder {
+        let has_volumes = self.task.volumes().next().is_some();
+        if has_volumes && !self.task.settings.share_volumes {
+            return UpdateOrder::StopFirst;
+        }
+
+        let has_host_port = self.ports.iter().any(|port| port.mode == PublishMode::Host);
+        // A program that runs alone does not expect a second writer of its files.
+        let is_alone = !matches!(self.mode, ServiceMode::Replicated { replicas: 2.. });
+        let writes = self.task.mounts.iter().any(|mount| !mount.read_only);
+        match config.order {
+            Some(order) => order,
+            None if has_host_port || (is_alone && writes) => UpdateOrder::StopFirst,
+            // Both versions would use the data at the same time.
+            None if has_volumes => UpdateOrder::StopFirst,
+            None => UpdateOrder::StartFirst,
+        }
+    }
+
     /// When a task that has ended is restarted. A complete task of a job does not run again, so for
     /// jobs `any` means `on-failure`. For a scheduled job it means `none`, because the next run tries again.
     pub fn restart_policy(&self) -> RestartPolicy {

@@ -72,7 +72,7 @@ pub use record::{Record, RecordKey};
 pub use service::{ProvenVersion, Service};
 pub use task::Task;
 pub use template::SharedTemplate;
-pub(crate) use template::TooLong;
+pub use template::TooLong;
 pub use validate::{Mistake, Setting};
 pub use volume::Volume;
 pub(crate) use writer::Writer;

@@ -11,6 +11,7 @@ pub mod egress_network;
 mod error;
 mod mode;
 mod names;
+mod one_off;
 pub mod preview;
 mod update;
 mod version;
@@ -19,12 +20,14 @@ use minicloud_client::image::ImageDefaults;
 use minicloud_core::spec::settings::ChangeError;
 use minicloud_core::spec::{
     Constraint, PlacementPreference, PublishMode, ServiceChange, ServiceMode, ServiceSpec,
+    UpdateConfig, UpdateOrder,
 };
 use minicloud_core::state::ClusterState;
 
 pub use create::create;
 pub use detached::{detached, detached_spec, detached_spec_with};
 pub use error::SpecError;
+pub use one_off::one_off;
 pub use update::update;
 pub use version::{check_name_version, check_version};
 
@@ -82,7 +85,24 @@ fn apply(mut change: ServiceChange, spec: &mut ServiceSpec) -> Result<(), SpecEr
             "the image {image} cannot share its volumes, because a second task would damage its data: connect to its service instead"
         )));
     }
-    Ok(())
+    check_order(spec)
+}
+
+/// Refuses an order that the cluster could not keep.
+fn check_order(spec: &ServiceSpec) -> Result<(), SpecError> {
+    let is_broken = |config: &&UpdateConfig| {
+        config.order == Some(UpdateOrder::StartFirst)
+            && spec.update_order(config) == UpdateOrder::StopFirst
+    };
+    let broken = [&spec.update, &spec.rollback].into_iter().find(is_broken);
+    match spec.task.volumes().next() {
+        Some(volume) if broken.is_some() && !spec.mode.is_job() => {
+            Err(SpecError::invalid(format!(
+                "the order start-first is impossible, because only one task at a time can use the volume '{volume}': use stop-first, or set share_volumes if two tasks of the program can use it"
+            )))
+        }
+        _ => Ok(()),
+    }
 }
 
 fn constraints(texts: &[String]) -> Result<Vec<Constraint>, SpecError> {

@@ -99,7 +99,7 @@ fn no_command_takes_over_the_services_of_another() {
     desk.ok("deploy");
     let error = desk.refused("compose up -d");
     assert_contains(&error, "shop is deployed on this cluster");
-    desk.ok("compose down");
+    assert_contains(&desk.refused("compose down"), "minicloud stack rm shop");
     assert_eq!(desk.names("service"), ["shop_a_b"]);
 
     desk.write("other.yml", format!("services: {{b: {{{IDLE}}}}}"));

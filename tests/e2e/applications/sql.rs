@@ -103,7 +103,7 @@ fn a_database_is_migrated_queried_exported_and_survives_its_node() {
 #[test]
 fn libsql_drizzle_and_the_driver_for_python_work() {
     let Some(site) = Site::start(1) else { return };
-    site.ok("service create --name db --publish 8000:80 sqlite");
+    site.ok("service create --name db --publish 8000:80 -e SQLITE_PUBLIC=1 sqlite");
     assert_eq!(
         site.ok("sql db 'SELECT 1e999 AS a, NULL AS b'"),
         "a       b\n1e999   NULL\n"

@@ -1,9 +1,11 @@
 //! The data of a preview: its clone, its scrub, its migrations, and its end.
 
+use std::collections::BTreeSet;
+
 use super::{Project, objects, volumes_with};
 use crate::routes::site::{HTTPS_PORT, Site, assert_contains};
 use crate::support::small_disk::SmallDisk;
-use crate::support::{quote, wait_until};
+use crate::support::{guest, quote, wait_until};
 
 const COMPOSE: &str = "
 services:
@@ -210,4 +212,59 @@ volumes: {data: {}, media: {}}
         "deploy --preview pr-1 --reset-data",
         "no longer scrubs shop_data",
     );
+}
+
+#[test]
+fn a_preview_gets_no_data_while_its_scrub_is_only_in_the_files() {
+    let Some(site) = Site::start(1) else { return };
+    let compose = "{services: {db: {image: sqlite, volumes: ['data:/data']}}, volumes: {data: {}}}";
+    let shop = Project::new(&site, compose);
+    shop.ok("deploy");
+    shop.ok("deploy --preview early --with-data");
+
+    // The second file does not load, because a variable of production is missing.
+    shop.write("scrub/1.sql", "select 1");
+    for key in ["x", "'${KEY_OF_PRODUCTION:?}'"] {
+        let job =
+            format!("{{build: scrub, profiles: [preview-scrub], environment: {{KEY: {key}}}}}");
+        shop.write(
+            "compose.production.yml",
+            &format!("services: {{scrub: {job}}}"),
+        );
+        shop.refused(
+            "deploy --preview pr-1 --with-data",
+            "not in the deployed shop yet",
+        );
+        shop.refused("deploy --preview early", "no job has scrubbed");
+    }
+    assert!(objects(shop.manager(), "pr-1").is_empty());
+    shop.ok("deploy --preview pr-1");
+}
+
+#[test]
+fn the_logs_of_a_preview_end_with_it() {
+    let Some(site) = Site::start(1) else { return };
+    let job = "{image: ./job.wasm, command: hello, restart: 'no', deploy: {mode: replicated-job}}";
+    let shop = Project::new(&site, &format!("services: {{report: {job}}}"));
+    std::fs::copy(guest("test-cli2"), shop.folder.join("job.wasm")).unwrap();
+    let logs = || {
+        let files = std::fs::read_dir(shop.manager().data_dir.join("logs")).unwrap();
+        BTreeSet::from_iter(files.map(|file| file.unwrap().file_name()))
+    };
+    shop.ok("deploy");
+    wait_until("the stack has a log", || !logs().is_empty());
+    let of_stack = logs();
+
+    shop.ok("deploy --preview pr-1");
+    let printed = shop.ok("service logs shop-pr-1_report");
+    assert!(!printed.is_empty());
+
+    // The node remembers the logs of previews when it restarts.
+    shop.manager().ok("stop");
+    shop.manager().ok("start");
+    wait_until("the log is still there", || {
+        shop.run("service logs shop-pr-1_report").out == printed
+    });
+    shop.ok("preview rm shop-pr-1");
+    wait_until("only the log of the stack is left", || logs() == of_stack);
 }

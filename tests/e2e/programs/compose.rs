@@ -8,6 +8,7 @@ use super::cluster;
 use crate::routes::site::assert_contains;
 use crate::support::programs::{Background, installed};
 use crate::support::{Cluster, quote, wait_until};
+use crate::watching::why::says;
 
 fn compose(cluster: &Cluster, text: &str) -> String {
     let path: PathBuf = cluster.folder().join("compose.yml");
@@ -298,4 +299,97 @@ time.sleep(int(sys.argv[2]))";
     wait_until("the lock has ended", || {
         python("0").output().unwrap().status.success()
     });
+}
+
+#[test]
+fn another_entrypoint_does_not_get_the_command_of_the_service() {
+    let cluster = cluster();
+    let compose = compose(
+        &cluster,
+        "services: {web: {image: app, command: echo purge-all}}",
+    );
+    let run = |rest: &str| cluster.nodes[0].ok(&format!("{compose} run {rest}"));
+
+    assert_eq!(run("web").trim(), "purge-all");
+    assert_eq!(run("--entrypoint 'echo own' web").trim(), "own");
+    assert_eq!(run("--entrypoint 'echo own' web word").trim(), "own word");
+}
+
+#[test]
+fn commands_reach_a_deployed_stack_and_its_preview() {
+    let cluster = cluster();
+    let node = &cluster.nodes[0];
+    let folder = cluster.folder().join("shop");
+    std::fs::create_dir(&folder).unwrap();
+    let write = |name: &str, text: &str| std::fs::write(folder.join(name), text).unwrap();
+    write(
+        "compose.yml",
+        "{services: {web: {image: app, environment: {NAME: development}, volumes: ['data:/data'], ports: ['8000:3000'],
+          x-minicloud: {share_volumes: true}}, cache: {image: redis}}, volumes: {data: {}}}",
+    );
+    write("token.txt", "sesame");
+    write(
+        "compose.production.yml",
+        "{services: {web: {environment: {NAME: production}, secrets: [token]}}, secrets: {token: {file: token.txt}}}",
+    );
+    write(
+        "compose.preview.yml",
+        "services: {web: {environment: {NAME: branch}}}",
+    );
+    let at = format!("--project-directory {}", quote(&folder));
+    let compose = |rest: &str| node.ok(&format!("compose {at} {rest}"));
+
+    node.ok(&format!("deploy {at}"));
+    compose("exec web sh -c 'nc -z cache 6379 && echo $NAME $(cat /run/secrets/token) > note'");
+    assert_eq!(
+        node.http(8000, "/app/note").unwrap().1,
+        "production sesame\n"
+    );
+    compose("run -e MORE=! web sh -c 'echo $NAME$MORE > /data/one'");
+    assert_eq!(node.http(8000, "/data/one").unwrap().1, "production!\n");
+    assert_eq!(compose("run --entrypoint 'echo own' web").trim(), "own");
+
+    node.ok(&format!("deploy {at} --preview pr-1"));
+    node.ok("service update --idle-timeout 200ms shop-pr-1_web");
+    wait_until("the preview sleeps", || {
+        node.ok("why shop-pr-1_web").contains("sleeps")
+    });
+    for verb in ["exec", "run"] {
+        let printed = compose(&format!(
+            "-p shop-pr-1 {verb} web sh -c 'echo $NAME; ls /data'"
+        ));
+        assert_eq!(printed.trim(), "branch");
+    }
+
+    for (verb, advice) in [
+        ("down", "stack rm shop"),
+        ("stop", "stack services shop"),
+        ("run --build web", "--build"),
+    ] {
+        assert_contains(&node.refused(&format!("compose {at} {verb}")), advice);
+    }
+    assert_eq!(node.rows("service ls").len(), 4);
+}
+
+#[test]
+fn why_names_an_external_server_that_is_down() {
+    let cluster = Cluster::new();
+    let node = &cluster.nodes[0];
+    let server = TcpListener::bind((node.ip, 0)).unwrap();
+    let address = server.local_addr().unwrap();
+    node.ok(&format!(
+        "service create --name db --external {address} -p 8000:80"
+    ));
+
+    drop(server);
+    assert_eq!(node.http(8000, "/"), None);
+    says(
+        node,
+        "db",
+        &[
+            &format!("the server at {address}"),
+            "no connection for",
+            "Start that server",
+        ],
+    );
 }

@@ -66,3 +66,30 @@ fn services_that_share_a_volume_fail_over_together() {
         manager.http(8000, "/data/note") == Some((200, "kept\n".to_owned()))
     });
 }
+
+#[test]
+fn a_task_with_a_volume_stops_first_unless_the_user_asks_for_the_other_order() {
+    let cluster = cluster();
+    let node = &cluster.nodes[0];
+    let order = || node.ok("service inspect --format '{{.Spec.UpdateConfig.Order}}' web");
+    node.ok("service create --name web -p 8000:3000 --mount source=data,target=/data app");
+    let error = node.refused("service update --update-order start-first web");
+    assert!(error.contains("start-first is impossible"), "{error}");
+
+    // The old task does not share the volume, so the new one cannot start beside it.
+    node.ok("service update --share-volumes --update-order start-first web");
+    assert_eq!(order().trim(), "start-first");
+
+    let old = node.running("web")[0]["id"].clone();
+    node.refused("service update --args 'fail 1' web");
+    assert_eq!(
+        node.running("web")[0]["id"],
+        old,
+        "the old task has stopped"
+    );
+    assert_eq!(node.http(8000, "/app/page").unwrap().0, 200);
+
+    node.ok("service rm web");
+    node.ok("service create --name web --share-volumes --mount source=data,target=/data app");
+    assert_eq!(order().trim(), "stop-first");
+}

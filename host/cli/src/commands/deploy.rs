@@ -17,7 +17,7 @@ use crate::local_node::data_dir::{Choice, PROJECT_MARKER};
 use crate::project::deployment::{self, Submission, awaited, follow};
 use crate::project::load::{ProjectArgs, print_warnings};
 use crate::project::ownership::Owner;
-use crate::project::{check, data, routes, scrub, stack, survey};
+use crate::project::{check, data, networks, routes, scrub, stack, survey};
 use crate::rollout::ports;
 use crate::runtime::block_on;
 use crate::terminal::interrupt::{Interrupted, interrupted};
@@ -37,7 +37,7 @@ pub struct Deploy {
     /// Build, and show what would change, but change nothing
     #[arg(long)]
     dry_run: bool,
-    /// Run new migrations without a snapshot of the bundled database
+    /// Run new migrations without a snapshot of the volumes that they can change
     #[arg(long)]
     no_snapshot: bool,
     /// Remove services that are no longer in the compose file
@@ -56,6 +56,7 @@ pub struct Deploy {
 impl Deploy {
     pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
         if let Some(name) = &self.preview.preview {
+            minicloud_core::preview::check_name(name)?;
             return block_on(async {
                 self.deploy_preview(&connect_to_cluster(choice).await?, name)
                     .await
@@ -80,6 +81,7 @@ impl Deploy {
 
         block_on(async {
             let client = connect_to_cluster(choice).await?;
+            networks::check_unchanged(&client, &project).await?;
             survey::for_cluster(&client, &mut loaded, &mut project).await?;
             let owner = Owner::new(&self.project, &loaded, Flavour::Stack);
             owner.claim(&client, &mut project).await?;

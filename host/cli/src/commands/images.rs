@@ -21,7 +21,11 @@ pub enum Image {
     #[command(alias = "list")]
     Ls(Ls),
     /// Remove unused images: those that have no name and are not used by any service
-    Prune,
+    Prune {
+        /// Has no effect: the command never asks for confirmation
+        #[arg(short, long)]
+        force: bool,
+    },
     /// Remove one or more names; an image without any name is deleted, unless a service uses it
     #[command(alias = "remove")]
     Rm(Rm),
@@ -64,7 +68,7 @@ impl Image {
         match self {
             Image::Inspect(inspect) => inspect.run(client).await,
             Image::Ls(ls) => ls.run(client).await,
-            Image::Prune => prune(client).await,
+            Image::Prune { .. } => prune(client).await,
             Image::Rm(rm) => rm.run(client).await,
         }
     }

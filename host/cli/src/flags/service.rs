@@ -192,9 +192,9 @@ struct UpdateFlags {
     /// Delay between updates, for example 10s [default: 0]
     #[arg(long, value_name = "TIME", value_parser = parse::duration_ms)]
     update_delay: Option<u64>,
-    /// Whether the new task starts before the old one stops; tasks with a volume always use
-    /// stop-first [default: start-first, or stop-first with ports in host mode, or with one
-    /// replica and a writable bind mount]
+    /// Whether the new task starts before the old one stops; with a volume, start-first needs
+    /// --share-volumes [default: start-first, or stop-first with a volume, with ports in host mode,
+    /// or with one replica and a writable bind mount]
     #[arg(long, value_name = "ORDER", value_parser = update_order())]
     update_order: Option<UpdateOrder>,
     /// Time for which a new task is monitored for failure [default: 500ms]
@@ -237,9 +237,9 @@ struct RollbackFlags {
     /// Delay between rollbacks of tasks, for example 10s [default: 0]
     #[arg(long, value_name = "TIME", value_parser = parse::duration_ms)]
     rollback_delay: Option<u64>,
-    /// Whether the new task starts before the old one stops; tasks with a volume always use
-    /// stop-first [default: start-first, or stop-first with ports in host mode, or with one
-    /// replica and a writable bind mount]
+    /// Whether the new task starts before the old one stops; with a volume, start-first needs
+    /// --share-volumes [default: start-first, or stop-first with a volume, with ports in host mode,
+    /// or with one replica and a writable bind mount]
     #[arg(long, value_name = "ORDER", value_parser = update_order())]
     rollback_order: Option<UpdateOrder>,
     /// Time for which a new task is monitored for failure [default: 500ms]

@@ -13,9 +13,10 @@ use minicloud_node_base::disk::remove_tree;
 use super::connect::holds_node;
 use super::data_dir::{PROJECT_MARKER, process_lives};
 use super::resting::RESTING_FILE;
+use super::users::USERS;
 
 /// What this program adds to the data directory of a node.
-const OWN_ENTRIES: [&str; 7] = [
+const OWN_ENTRIES: [&str; 8] = [
     LOG_FILE,
     PREVIOUS_LOG_FILE,
     PROJECT_MARKER,
@@ -23,6 +24,7 @@ const OWN_ENTRIES: [&str; 7] = [
     SERVICE_MARKER,
     SERVICE_REQUEST,
     SERVICE_ERROR,
+    USERS,
 ];
 /// ext4 creates this at the top of a new disk.
 const LOST_AND_FOUND: &str = "lost+found";

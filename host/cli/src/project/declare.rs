@@ -1,5 +1,5 @@
 //! Creates the networks, volumes, secrets, configs and services of a project. Networks and volumes
-//! that exist already are not changed.
+//! that exist already are not changed, and `check` refuses a network that differs.
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
@@ -10,12 +10,13 @@ use minicloud_client::types::{
     CreateNetwork, CreateService, CreateVolume, Declared, Mode as ApiMode, UpdateService,
 };
 use minicloud_compose::{Loaded, Mode, MountSource, Project, Service};
-use minicloud_core::spec::{FileKind, Mount, MountKind};
+use minicloud_core::spec::{FileKind, Mount, MountKind, UpdateOrder};
 use minicloud_core::state::EGRESS;
 
 use super::compression::leave_out_if_refused;
 use super::files::{self, ChangedFile, Names};
 use super::image::Resolved;
+use super::workers::works_alone;
 use crate::flags::parse;
 use crate::image::data_paths;
 use crate::terminal::output::warn;
@@ -149,6 +150,7 @@ pub async fn check(
     });
     warn(&try_join_all(checks).await?.concat());
 
+    super::networks::check_unchanged(client, project).await?;
     check_external(client, project).await?;
     files::check_external(client, project).await
 }
@@ -226,6 +228,12 @@ pub fn request(
         Mode::GlobalJob => (ApiMode::GlobalJob, None),
     };
 
+    let mut change = service.change(loaded);
+    if works_alone(loaded, service) {
+        change.update.order.get_or_insert(UpdateOrder::StopFirst);
+        change.rollback.order.get_or_insert(UpdateOrder::StopFirst);
+    }
+
     CreateService {
         name: Some(service.name.clone()),
         image: image.image.clone(),
@@ -267,7 +275,7 @@ pub fn request(
             .iter()
             .map(|label| format!("spread={label}"))
             .collect(),
-        ..CreateService::default().with_change(&service.change(loaded))
+        ..CreateService::default().with_change(&change)
     }
 }
 

@@ -2,6 +2,7 @@
 use std::cell::RefCell;
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 
 use minicloud_compose::{FILE_BYTES_MAX, Files};
 use minicloud_core::text;
@@ -30,7 +31,7 @@ impl Files for NotingDisk {
 impl Files for Disk {
     fn read(&self, path: &Path) -> io::Result<String> {
         if path.ends_with("-") {
-            return text::read(io::stdin(), FILE_BYTES_MAX);
+            return standard_input();
         }
 
         let file = std::fs::File::open(path).map_err(|error| match error.kind() {
@@ -47,4 +48,15 @@ impl Files for Disk {
     fn is_folder(&self, path: &Path) -> bool {
         path.is_dir()
     }
+}
+
+/// A command can load its project several times, but can read standard input only once.
+fn standard_input() -> io::Result<String> {
+    static TEXT: OnceLock<String> = OnceLock::new();
+    if let Some(text) = TEXT.get() {
+        return Ok(text.clone());
+    }
+
+    let text = text::read(io::stdin(), FILE_BYTES_MAX)?;
+    Ok(TEXT.get_or_init(|| text).clone())
 }

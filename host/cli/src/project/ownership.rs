@@ -18,6 +18,8 @@ use super::stack::NAMESPACE;
 
 /// Label with the name of the project.
 pub const PROJECT: &str = "com.docker.compose.project";
+/// Label of the service of `compose run` or `compose exec`, with the name of its project.
+pub const ONE_OFF_OF: &str = "minicloud.compose.run";
 /// Label with the path of the compose file that has created a volume, or has last declared a service of `compose`.
 pub const FILE: &str = "minicloud.compose.file";
 /// Label of a service with the volumes and networks that its project has created and now declares as external. The

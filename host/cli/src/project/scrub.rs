@@ -1,11 +1,14 @@
 //! The jobs that scrub the data for previews. A deployment hands them to the cluster, and must never run them.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 
-use anyhow::bail;
+use anyhow::{Context, bail};
 use minicloud_compose::{Loaded, Project, Service};
+use minicloud_node_base::text_file;
 
 use super::deployment::awaited;
+use super::load::ProjectArgs;
 
 pub const PROFILE: &str = "preview-scrub";
 
@@ -19,6 +22,47 @@ pub fn is_job(loaded: &Loaded, key: &str) -> bool {
             .iter()
             .any(|profile| profile == PROFILE)
     })
+}
+
+/// Returns `None` if neither the files of a preview nor those for production have such a job. Otherwise returns the
+/// names of the jobs, as far as they are known.
+pub fn in_files(args: &ProjectArgs, preview: &Loaded) -> anyhow::Result<Option<Vec<String>>> {
+    let production = args.load_for_production();
+    let mut names = BTreeSet::new();
+    for loaded in production.iter().chain([preview]) {
+        let keys = loaded
+            .compose
+            .services
+            .keys()
+            .filter(|key| is_job(loaded, key));
+        names.extend(keys.map(|key| format!("{}_{}", preview.name, key.to_lowercase())));
+    }
+
+    // The machine that deploys previews often lacks the variables of production, so that its files do not load.
+    let is_known = !names.is_empty() || is_in_text(args)?;
+    Ok(is_known.then(|| names.into_iter().collect()))
+}
+
+/// Whether a file for production has the name of the profile outside a comment.
+fn is_in_text(args: &ProjectArgs) -> anyhow::Result<bool> {
+    let main = args.main_file();
+    let Some(folder) = main.as_ref().and_then(|file| file.parent()) else {
+        return Ok(false);
+    };
+
+    let cannot_read = |path: &Path| format!("cannot read {}", path.display());
+    for entry in folder.read_dir().with_context(|| cannot_read(folder))? {
+        let path = entry.with_context(|| cannot_read(folder))?.path();
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        if name.ends_with(".production.yml") || name.ends_with(".production.yaml") {
+            let text = text_file::read(&path).with_context(|| cannot_read(&path))?;
+            let mut lines = text.lines().map(str::trim_start);
+            if lines.any(|line| !line.starts_with('#') && line.contains(PROFILE)) {
+                return Ok(true);
+            }
+        }
+    }
+    Ok(false)
 }
 
 /// Returns the project as it runs.

@@ -4,6 +4,8 @@ use minicloud_client::types::ServiceSummary;
 use minicloud_compose::Project;
 use minicloud_core::spec::Labels;
 
+use super::ownership::ONE_OFF_OF;
+
 /// Label with the name of the stack.
 pub const NAMESPACE: &str = minicloud_core::deployment::STACK_LABEL;
 
@@ -20,7 +22,9 @@ pub async fn services(client: &Client, stack: &str) -> anyhow::Result<Vec<Servic
 
 /// The names of the services of the stack that its file does not have, with any profile.
 pub async fn orphans(client: &Client, project: &Project) -> anyhow::Result<Vec<String>> {
-    let names = services(client, &project.name).await?.into_iter();
+    let all = services(client, &project.name).await?.into_iter();
+    // These are commands of `compose exec` and `compose run`.
+    let names = all.filter(|service| !service.labels.contains_key(ONE_OFF_OF));
     let is_known = |name: &String| {
         let mut disabled = project.disabled.iter();
         project.services.iter().any(|known| known.name == *name)

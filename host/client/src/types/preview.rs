@@ -28,6 +28,9 @@ pub struct DeployPreview {
     pub reset_data: bool,
     /// Refuses to clone if the deployed stack has no job that scrubs the data.
     pub needs_scrub: bool,
+    /// Refuses to clone unless the deployed stack scrubs the data with each of these services.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub scrub_jobs: Vec<String>,
     /// The default is the time that the preview had before, or else seven days.
     pub expires_in_ms: Option<u64>,
     pub services: Vec<PreviewService>,

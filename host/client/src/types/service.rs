@@ -170,6 +170,11 @@ pub struct CreateService {
     /// Whether the client attaches to the task with `POST /v1/services/{service}/console`.
     #[serde(default)]
     pub console: bool,
+    /// A service from which a job that runs once takes its image and all its settings, except ports, routes and
+    /// aliases. The request then needs a `name`. It can also have `labels`, `console`, `args`, further `env`, and the
+    /// `settings` `entrypoint`, `workdir` and `beside`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub copy_of: Option<String>,
     /// The additional names of the service on each network.
     #[serde(default)]
     pub aliases: BTreeMap<String, Vec<String>>,

@@ -116,7 +116,7 @@ fn close_others(
     others: Vec<&SlotTasks>,
 ) {
     let mut kept = 0;
-    if !stops_first(service) {
+    if !stops_first(&draft.state, service) {
         let settled = own
             .iter()
             .filter(|slot| is_running(slot) || slot.live().is_empty())

@@ -67,7 +67,7 @@ fn fill(draft: &mut Draft, service: &Service, slot: &SlotTasks) {
     }
 
     let is_stopping = !last.is_live() && last.occupies_node() && !draft.state.is_lost(last);
-    if !(is_stopping && stops_first(service)) {
+    if !(is_stopping && stops_first(&draft.state, service)) {
         draft.create_instead_of(service, last);
     }
 }

@@ -2,7 +2,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::spec::{PublishMode, ServiceMode, UpdateOrder};
+use crate::spec::UpdateOrder;
 use crate::state::{Availability, ClusterState, Node, Service, Slot, Task};
 use crate::task::TaskState;
 
@@ -92,7 +92,7 @@ pub(super) fn is_outdated(service: &Service, task: &Task) -> bool {
 pub(super) fn is_misplaced(state: &ClusterState, service: &Service, task: &Task) -> bool {
     let node = task.node.and_then(|id| state.nodes.get(&id));
     node.is_some_and(|node| !can_stay(service, node))
-        || (task.destination.is_some() && !stops_first(service))
+        || (task.destination.is_some() && !stops_first(state, service))
 }
 
 /// Whether there is no reason to replace the task.
@@ -101,22 +101,25 @@ pub(super) fn is_good(state: &ClusterState, service: &Service, task: &Task) -> b
 }
 
 /// Whether the old task of a slot must have ended before the new one starts.
-///
-/// This always applies to a service with a volume, because two tasks of a slot never use a volume
-/// at the same time.
-pub(super) fn stops_first(service: &Service) -> bool {
-    if service.spec.task.volumes().next().is_some() {
+pub(super) fn stops_first(state: &ClusterState, service: &Service) -> bool {
+    let spec = &service.spec;
+    if spec.update_order(service.update_config()) == UpdateOrder::StopFirst {
         return true;
     }
-    match service.update_config().order {
-        Some(order) => order == UpdateOrder::StopFirst,
-        None => {
-            let ports = &service.spec.ports;
-            let mut mounts = service.spec.task.mounts.iter();
-            // A program that runs alone does not expect a second writer of its files.
-            let is_alone = !matches!(service.spec.mode, ServiceMode::Replicated { replicas: 2.. });
-            ports.iter().any(|port| port.mode == PublishMode::Host)
-                || (is_alone && mounts.any(|mount| !mount.read_only))
-        }
+
+    let mut tasks = state.tasks_of_service(service.id);
+    spec.task.volumes().next().is_some() && tasks.any(|task| blocks_volumes(state, service, task))
+}
+
+/// Whether a new task would wait forever for the volumes of this one: it does not share them, or they must move.
+/// A volume moves only when all its tasks have stopped.
+fn blocks_volumes(state: &ClusterState, service: &Service, task: &Task) -> bool {
+    let template = state.template(task);
+    if !task.occupies_node() || template.volumes().next().is_none() {
+        return false;
     }
+
+    let node = task.node.and_then(|id| state.nodes.get(&id));
+    let moves = task.destination.is_some() || node.is_some_and(|node| !can_stay(service, node));
+    moves || !template.settings.share_volumes
 }

@@ -135,7 +135,7 @@ fn with_one_task(
 fn outlasts_others(state: &ClusterState, service: &Service, task: &Task) -> bool {
     let has_volumes = service.spec.task.volumes().next().is_some();
     if state.running_upgrade().is_none()
-        || !stops_first(service)
+        || !stops_first(state, service)
         || has_volumes
         || !task.is_running()
     {
@@ -217,7 +217,7 @@ fn with_several_tasks(
     if newest_is_good
         && newest.is_running()
         && service.awaits_approval()
-        && !stops_first(service)
+        && !stops_first(&draft.state, service)
         && older.iter().all(|task| is_compared(task))
     {
         return SlotState::Changing;
@@ -233,7 +233,7 @@ fn with_several_tasks(
         return SlotState::Changing;
     }
 
-    if stops_first(service) {
+    if stops_first(&draft.state, service) {
         let replaced: Vec<_> = older
             .iter()
             .filter(|task| !draft.state.is_lost(task) && !is_good(task))
@@ -256,7 +256,7 @@ fn replace(draft: &mut Draft, service: &Service, slot: Slot, task: &Task, backof
         if draft.create_after(service, slot, backoff) {
             stop(draft, task);
         }
-    } else if stops_first(service) {
+    } else if stops_first(&draft.state, service) {
         stop(draft, task);
     } else {
         draft.create_after(service, slot, backoff);
@@ -378,7 +378,7 @@ fn replace_outdated(draft: &mut Draft, service: &Service, states: &[(&SlotTasks,
     }
 
     let mut parallelism = service.update_config().parallelism as usize;
-    if service.awaits_approval() && stops_first(service) {
+    if service.awaits_approval() && stops_first(&draft.state, service) {
         // An old task must remain, if there are several.
         let most = states.len().saturating_sub(1).max(1);
         parallelism = if parallelism == 0 {

@@ -18,7 +18,8 @@ pub struct UpdateConfig {
     #[serde(default)]
     pub delay_ms: u64,
     /// Whether the new task starts first or the old one stops first. If it is `None`, the new task
-    /// starts first, unless the service mounts a volume or publishes a port in host mode.
+    /// starts first, unless the service mounts a volume, publishes a port in host mode, or has one replica
+    /// and a writable bind mount.
     #[serde(default)]
     pub order: Option<UpdateOrder>,
     /// How long each new task is watched for failures, in milliseconds.

@@ -26,7 +26,7 @@ pub struct SharedTemplate {
 
 /// The values of the placeholders are too long.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct TooLong;
+pub struct TooLong;
 
 /// Used for a task whose template is missing, which is a bug that `check` reports. The image does
 /// not exist, so only this task fails, and the planner and the managers continue to work.
@@ -50,7 +50,7 @@ impl ClusterState {
 
     /// Returns the template of a task with the placeholders replaced. Without a node, the
     /// placeholders for the node remain.
-    pub(crate) fn expanded_template(
+    pub fn expanded_template(
         &self,
         task: &Task,
         node: Option<&Node>,

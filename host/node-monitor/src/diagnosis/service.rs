@@ -2,6 +2,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use minicloud_client::types::Explanation;
+use minicloud_core::external;
 use minicloud_core::plan::missing_endpoint;
 use minicloud_core::state::{Service, Slot, Task, UpdateState};
 use minicloud_core::task::TaskState;
@@ -23,7 +24,8 @@ impl Situation {
 
         let slots = self.slots(service);
         let of_tasks = self
-            .crashing(service, &slots)
+            .of_external_server(service, &slots)
+            .or_else(|| self.crashing(service, &slots))
             .or_else(|| self.lacking(service, &slots))
             .or_else(|| self.of_unanswered(service));
         let findings = [
@@ -145,6 +147,49 @@ impl Situation {
             tasks.sort_by_key(|task| (task.created, task.id));
         }
         slots
+    }
+
+    /// The task of an external service fails its health check while the server is unreachable.
+    fn of_external_server(&self, service: &Service, slots: &Slots<'_>) -> Option<Finding> {
+        let (name, template) = (&service.spec.name, &service.spec.task);
+        let [host, port, ..] = &template.args[..] else {
+            return None;
+        };
+        let tasks = || slots.values().flatten();
+        let is_external = template.image.name.trim_end_matches(":latest") == external::IMAGE;
+        if !is_external || tasks().any(|task| self.state.serves(task)) {
+            return None;
+        }
+
+        // The outage has begun with the end of the last task that was healthy.
+        let has_failed_check = |task: &Task| {
+            task.template_version == service.template_version
+                && task
+                    .status
+                    .message
+                    .contains(&format!("port {}:", external::STATUS_PORT))
+        };
+        let newest = tasks()
+            .filter(|task| has_failed_check(task))
+            .max_by_key(|task| task.created)?;
+        let healthy = tasks()
+            .filter(|task| task.running_at.is_some())
+            .max_by_key(|task| task.created);
+        let oldest = tasks().min_by_key(|task| task.created).unwrap_or(newest);
+        let since = healthy.map_or(oldest.created_at, |task| {
+            task.ended_at.unwrap_or(task.status.at)
+        });
+
+        Some(Finding::problem(
+            Kind::LacksTasks,
+            format!(
+                "{name} leads to the server at {host}:{port}, which has accepted no connection for at least {}.",
+                self.since(since)
+            ),
+            format!(
+                "Start that server, or correct its address. 'minicloud service logs {name}' shows the error. {name} returns by itself."
+            ),
+        ))
     }
 
     fn crashing(&self, service: &Service, slots: &Slots<'_>) -> Option<Finding> {

@@ -1,6 +1,7 @@
 //! Services. The module `spec` turns a request into a spec, and `progress` reports whether the
 //! tasks of a service run as desired.
 mod declare;
+mod one_off;
 mod progress;
 pub(super) mod rollback;
 mod routes;
@@ -29,7 +30,7 @@ use super::client_version::ClientVersion;
 use super::deployment::rerun;
 use super::error::ApiError;
 use super::extract::Body;
-use super::{Context, State, task, transfer};
+use super::{Context, State, sql, task, transfer};
 use crate::api::route_ports::check_fallback;
 use crate::limits::API_STALE_TRIES_MAX;
 use crate::manager::progress::{desired_tasks, job_count, jobs};
@@ -82,6 +83,9 @@ pub async fn create(
 ) -> Result<Json<Created>, ApiError> {
     // A worker names a manager before it pulls anything.
     api.cluster()?;
+    if let Some(original) = &request.copy_of {
+        return one_off::create(&api, original, &request).await.map(Json);
+    }
     let (image, defaults, image_warnings) =
         transfer::resolve(&api, &request.image, request.image_name.as_deref()).await?;
 
@@ -92,6 +96,7 @@ pub async fn create(
         let spec = spec::create(&state, request, image.clone(), defaults.clone())?;
         spec::check_version(&state, &spec)?;
         check_fallback(&api, &state, &spec).await?;
+        sql::check_token(&api, &spec)?;
         warnings.extend(spec::warnings(&state, &spec));
 
         let (name, spec) = (spec.name.clone(), Box::new(spec));
@@ -202,6 +207,7 @@ pub async fn update(
         client.restore_rules(&mut spec.routes, &service.spec.routes);
         spec::check_version(&state, &spec)?;
         check_fallback(&api, &state, &spec).await?;
+        sql::check_token(&api, &spec)?;
         let mut warnings = [image_warnings.clone(), spec::warnings(&state, &spec)].concat();
         warnings.extend(ignored);
         warnings.extend((image.clone()).and_then(|(_, new)| spec::health_warning(&spec, new)));
@@ -248,6 +254,7 @@ pub async fn rollback(
         if let Some(previous) = &service.previous_spec {
             api.check_restricted_rollback(Some(&service.spec), previous)?;
             check_fallback(&api, &state, previous).await?;
+            sql::check_token(&api, previous)?;
             warnings = rollback::warnings(&service.spec, previous);
         }
 

@@ -17,6 +17,7 @@ use hyper::client::conn::http1;
 use hyper_util::rt::TokioIo;
 use minicloud_client::types::{RunSql, SqlResult};
 use minicloud_core::access::Object;
+use minicloud_core::spec::ServiceSpec;
 use minicloud_core::state::{ClusterState, Service};
 use serde::Deserialize;
 use serde_json::value::RawValue;
@@ -33,6 +34,8 @@ use crate::limits::{
 };
 
 pub(super) const IMAGE: &str = "sqlite";
+/// With the value 1, a database can be published without a token.
+const PUBLIC_VARIABLE: &str = "SQLITE_PUBLIC";
 const READ_ONLY: [&str; 2] = ["PRAGMA query_only = ON", "BEGIN TRANSACTION READONLY"];
 
 /// A line of a cursor, or the body of an error.
@@ -102,6 +105,21 @@ pub async fn run(
 
 pub(super) fn is_database(api: &Context, service: &Service) -> bool {
     api.images.is_version_of(&service.spec.task.image, IMAGE)
+}
+
+/// Refuses a database that clients outside the cluster could reach without a token.
+pub(super) fn check_token(api: &Context, spec: &ServiceSpec) -> Result<(), ApiError> {
+    let env = &spec.task.env;
+    let has_token = env.contains_key("SQLITE_TOKEN") || env.contains_key("SQLITE_TOKEN_FILE");
+    let is_accepted = env.get(PUBLIC_VARIABLE).is_some_and(|value| value == "1");
+    let is_open = spec.needs_ingress() && !has_token && !is_accepted;
+    if is_open && api.images.is_version_of(&spec.task.image, IMAGE) {
+        return Err(ApiError::invalid(format!(
+            "the database {} has a published port or a route, but no token, so anybody could read and change it; set SQLITE_TOKEN_FILE to a secret, or accept that with {PUBLIC_VARIABLE}=1",
+            spec.name
+        )));
+    }
+    Ok(())
 }
 
 pub(super) async fn execute(

@@ -15,7 +15,7 @@ use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 
 use futures::FutureExt;
-use minicloud_core::id::{Index, NodeId, TaskId};
+use minicloud_core::id::{Index, NodeId, ServiceId, TaskId};
 use minicloud_core::task::{TaskState, TaskStatus};
 use minicloud_core::view::{AssignedTask, NodeView};
 use minicloud_net::Switch;
@@ -76,6 +76,10 @@ pub trait LogSink: Send + Sync + 'static {
     fn ended(&self, task: TaskId);
     /// Frees the memory for the log of a task that has left the view. The log stays readable.
     fn release(&self, _task: TaskId) {}
+    /// Notes that a task belongs to a service of a preview, before the task has any output.
+    fn mark_preview(&self, _task: TaskId, _service: ServiceId) {}
+    /// Deletes the logs of those marked tasks that `is_over` selects.
+    fn purge_previews(&self, _is_over: &dyn Fn(TaskId, ServiceId) -> bool) {}
 }
 
 /// The agent of a node. Start it with [`Agent::run`].
@@ -179,7 +183,15 @@ impl Agent {
             }
         }
 
+        self.purge_logs_of_previews();
         self.tools.session.acknowledge(view.index);
+    }
+
+    /// Deletes the logs of previews whose tasks have ended, and whose services were removed.
+    fn purge_logs_of_previews(&self) {
+        self.tools.logs.purge_previews(&|task, service| {
+            !self.view.routes.services.contains_key(&service) && !self.orders.contains_key(&task)
+        });
     }
 
     /// Passes an assignment to the driver of its task. Starts the driver if there is none.
@@ -187,6 +199,11 @@ impl Agent {
         let task = assigned.id;
         if self.orders.contains_key(&task) {
             return self.order(task, Instruction::Assign(assigned));
+        }
+
+        // Only previews have this setting.
+        if assigned.template.settings.spares_disk {
+            self.tools.logs.mark_preview(task, assigned.service);
         }
 
         let span = task_log::received(&assigned);
@@ -223,6 +240,7 @@ impl Agent {
             self.assign(assigned);
         } else {
             self.tools.logs.release(task);
+            self.purge_logs_of_previews();
         }
     }
 

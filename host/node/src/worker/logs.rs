@@ -12,19 +12,20 @@ mod buffer;
 mod cursor;
 mod file;
 mod merge;
+mod previews;
 mod read;
 mod remote;
 mod rotations;
 mod writer;
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::fs::File;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
-use minicloud_core::id::TaskId;
+use minicloud_core::id::{ServiceId, TaskId};
 use minicloud_core::task::LogStream;
 use minicloud_node_base::env::Clock;
 use parking_lot::Mutex;
@@ -79,6 +80,8 @@ struct Shared {
     clock: Arc<dyn Clock>,
     writer: Writer,
     tasks: Mutex<HashMap<TaskId, Arc<TaskLog>>>,
+    /// The tasks of previews, with their services.
+    of_previews: Mutex<BTreeMap<TaskId, ServiceId>>,
 }
 
 /// The log of a task that was written or read since the process started.
@@ -108,6 +111,7 @@ impl Logs {
                 clock,
                 writer,
                 tasks: Mutex::default(),
+                of_previews: Mutex::new(previews::read(directory)?),
             }),
         })
     }
@@ -215,6 +219,25 @@ impl LogSink for Logs {
         let log = self.task_log(task);
         self.end_lines(&log);
         log.ended.send_replace(true);
+    }
+
+    fn mark_preview(&self, task: TaskId, service: ServiceId) {
+        if self
+            .shared
+            .of_previews
+            .lock()
+            .insert(task, service)
+            .is_none()
+        {
+            self.shared.writer.mark(task, service);
+        }
+    }
+
+    fn purge_previews(&self, is_over: &dyn Fn(TaskId, ServiceId) -> bool) {
+        let mut marked = self.shared.of_previews.lock();
+        for (task, service) in marked.extract_if(.., |task, service| is_over(*task, *service)) {
+            self.shared.writer.purge(task, service);
+        }
     }
 
     fn release(&self, task: TaskId) {

@@ -177,6 +177,14 @@ impl LogSink for ExportedLogs {
         self.logs.ended(task);
     }
 
+    fn mark_preview(&self, task: TaskId, service: ServiceId) {
+        self.logs.mark_preview(task, service);
+    }
+
+    fn purge_previews(&self, is_over: &dyn Fn(TaskId, ServiceId) -> bool) {
+        self.logs.purge_previews(is_over);
+    }
+
     fn release(&self, task: TaskId) {
         self.logs.release(task);
     }

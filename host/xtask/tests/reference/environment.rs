@@ -279,7 +279,7 @@ const TOPICS: &[Topic] = &[
                 "The settings of the image [`static`](../write/static.md).",
             ),
             (
-                "SQLITE_TOKEN SQLITE_TOKEN_FILE SQLITE_MEMORY_MIB SQLITE_QUERY_TIMEOUT SQLITE_BUSY_TIMEOUT SQLITE_TRANSACTION_TIMEOUT",
+                "SQLITE_TOKEN SQLITE_TOKEN_FILE SQLITE_PUBLIC SQLITE_MEMORY_MIB SQLITE_QUERY_TIMEOUT SQLITE_BUSY_TIMEOUT SQLITE_TRANSACTION_TIMEOUT",
                 "The settings of the image [`sqlite`](../write/sql.md).",
             ),
             (

@@ -1,4 +1,5 @@
 //! `compose down`: removes the services of a project.
+use anyhow::ensure;
 use clap::Args;
 use futures::future::try_join_all;
 use minicloud_client::Client;
@@ -17,6 +18,7 @@ use crate::local_node::data_dir::Choice;
 use crate::project::files::{self, Names, title};
 use crate::project::load::ProjectArgs;
 use crate::project::ownership::Owner;
+use crate::project::stack;
 use crate::rollout::progress;
 use crate::runtime::block_on;
 use crate::terminal::output::warn;
@@ -70,6 +72,11 @@ impl Down {
     /// Removes the objects that the project owns.
     async fn remove(&self, client: &Client, owner: &Owner) -> anyhow::Result<Removed> {
         let services = labels::services(client, &owner.name).await?;
+        let name = &owner.name;
+        ensure!(
+            !services.is_empty() || stack::services(client, name).await?.is_empty(),
+            "{name} is a deployed stack, and keeps running; remove it with 'minicloud stack rm {name}'"
+        );
         owner.check_directory(client, &services).await?;
         owner.release_external_files(client).await?;
         let external = owner.external(&services);

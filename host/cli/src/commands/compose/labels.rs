@@ -5,15 +5,14 @@ use minicloud_client::Client;
 use minicloud_client::types::ServiceSummary;
 use minicloud_core::spec::Labels;
 
-pub use crate::project::ownership::PROJECT;
+pub use crate::project::ownership::{ONE_OFF_OF, PROJECT};
+use crate::project::stack;
 
 /// Label with the name of the service in the compose file.
 pub const SERVICE: &str = "com.docker.compose.service";
 /// Label of a service that `compose stop` has stopped, with its number of tasks. For a global
 /// service, the value is `global` or `global-job`.
 pub const STOPPED: &str = "minicloud.compose.stopped";
-/// Label of the service of `compose run` or `compose exec`, with the name of its project.
-pub const ONE_OFF_OF: &str = "minicloud.compose.run";
 
 /// Whether an object with these labels belongs to the project.
 pub fn is_of(labels: &Labels, project: &str) -> bool {
@@ -49,6 +48,11 @@ pub async fn chosen(
     keys: &[String],
 ) -> anyhow::Result<Vec<ServiceSummary>> {
     let mut services = services(client, project).await?;
+    if services.is_empty() && !stack::services(client, project).await?.is_empty() {
+        anyhow::bail!(
+            "{project} is a deployed stack; use 'minicloud stack services {project}' and the commands of 'minicloud service'"
+        );
+    }
     for wanted in keys {
         if !services.iter().any(|service| key(service) == wanted) {
             let hint = match minicloud_compose::nearest(wanted, services.iter().map(key)) {

@@ -8,7 +8,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-use anyhow::bail;
+use anyhow::{Context, bail};
 use minicloud_client::Client;
 
 use super::remaining::Remaining;
@@ -16,7 +16,7 @@ use crate::local_node::connect::holds_node;
 use crate::local_node::data_dir::{self, Choice, PROJECT_MARKER, process_id, process_lives};
 use crate::local_node::resting::{Resting, remove_node};
 use crate::local_node::stop::stop_node;
-use crate::local_node::{create_for_project, start_again};
+use crate::local_node::{create_for_project, start_again, users};
 use crate::remote;
 use crate::runtime::block_on;
 use crate::terminal::shell::shell_word;
@@ -25,31 +25,34 @@ pub struct ProjectNode {
     folder: PathBuf,
     /// Whether the node was started for the project, or will be.
     own: bool,
+    project: String,
 }
 
 impl ProjectNode {
     /// The node for the project. It may be stopped, or not exist yet.
     pub fn find(choice: &Choice, project: &str) -> anyhow::Result<ProjectNode> {
+        let node = |folder: PathBuf, own: bool| {
+            let project = project.to_owned();
+            Ok(ProjectNode {
+                folder,
+                own,
+                project,
+            })
+        };
         if remote::chosen().is_some() {
-            return Ok(ProjectNode {
-                folder: PathBuf::new(),
-                own: false,
-            });
+            return node(PathBuf::new(), false);
         }
         if choice.is_given() {
             let folder = choice.for_new()?;
             let own = is_own(&folder) || !holds_node(&folder);
-            return Ok(ProjectNode { folder, own });
+            return node(folder, own);
         }
 
         let own = data_dir::project_folder(project)?;
         // After `down -v`, the project may as well run on the node of the user.
         let is_over = Resting::open(&own).is_some_and(|node| node.has_only_deleted_volumes());
         if holds_node(&own) && !is_over {
-            return Ok(ProjectNode {
-                folder: own,
-                own: true,
-            });
+            return node(own, true);
         }
 
         let default = data_dir::default_folder()?;
@@ -59,18 +62,9 @@ impl ProjectNode {
             .collect();
 
         match user_nodes.as_slice() {
-            _ if user_nodes.contains(&default) || process_lives(&default) => Ok(ProjectNode {
-                folder: default,
-                own: false,
-            }),
-            [] => Ok(ProjectNode {
-                folder: own,
-                own: true,
-            }),
-            [only] => Ok(ProjectNode {
-                folder: only.clone(),
-                own: false,
-            }),
+            _ if user_nodes.contains(&default) || process_lives(&default) => node(default, false),
+            [] => node(own, true),
+            [only] => node(only.clone(), false),
             several => {
                 let list: Vec<String> = several
                     .iter()
@@ -104,6 +98,7 @@ impl ProjectNode {
                 eprintln!("warning: --address has no effect, because the node is already running");
             }
             let own = is_own(&node.folder);
+            node.enter()?;
             let client = block_on(client(&node.folder))?;
             return Ok((ProjectNode { own, ..node }, client));
         }
@@ -120,7 +115,17 @@ impl ProjectNode {
         } else {
             bail!("the node in {} is not running", node.folder.display());
         };
+        node.enter()?;
         Ok((node, client))
+    }
+
+    /// Keeps other projects from stopping the node while this command runs.
+    fn enter(&self) -> anyhow::Result<()> {
+        if !is_own(&self.folder) {
+            return Ok(());
+        }
+        users::enter(&self.folder, &self.project)
+            .with_context(|| format!("cannot write to {}", self.folder.display()))
     }
 
     /// Notes the compose file in the marker of a project's own node. The first time, returns a warning for each
@@ -200,6 +205,16 @@ impl ProjectNode {
     /// node if it no longer has any data.
     pub fn release(&self, remaining: &Remaining) -> anyhow::Result<()> {
         if !self.own {
+            return Ok(());
+        }
+
+        let user = users::other(&self.folder, &self.project)
+            .with_context(|| format!("cannot read {}", self.folder.display()))?;
+        if let Some(user) = user.filter(|_| !matches!(remaining, Remaining::Others(_))) {
+            eprintln!(
+                "The node in {} keeps running, because a command of the project {user} uses it.",
+                self.folder.display()
+            );
             return Ok(());
         }
 

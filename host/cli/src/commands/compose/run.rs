@@ -1,15 +1,19 @@
 //! `compose run` and `compose exec`: run a command once, with the settings of a service.
+//!
+//! `exec` takes the settings from the cluster, and so does `run` in a deployed stack or a preview. In a compose project,
+//! `run` takes them from the files, because the service need not exist.
+use std::collections::BTreeMap;
 use std::io::{self, IsTerminal};
 
 use anyhow::{Context, ensure};
 use clap::Args;
 use minicloud_client::Client;
 use minicloud_client::types::CreateService;
-use minicloud_compose::{Flavour, Loaded, Mode, MountSource, Project, Service, Wanted};
+use minicloud_compose::{Flavour, Loaded, Mode, Project, Service, Wanted};
 use minicloud_core::limits::NAME_CHARS_MAX;
-use minicloud_core::spec::RestartCondition;
-use minicloud_core::spec::settings::SettingsChange;
+use minicloud_core::spec::{Labels, RestartCondition};
 use minicloud_core::task::TaskState;
+use minicloud_core::version::ClusterVersion;
 
 use super::node::ProjectNode;
 use super::up::{self, Up};
@@ -17,11 +21,11 @@ use crate::flags::parse::{self, EnvArg};
 use crate::local_node::data_dir::Choice;
 use crate::one_off::{self, Afterwards, Input, LABEL, OneOff, generated_name};
 use crate::project::builds::Builds;
-use crate::project::files::{self, Names};
+use crate::project::files::Names;
 use crate::project::image::{self, BuildWhen, Resolved};
 use crate::project::load::{LongProjectArgs, ProjectArgs};
 use crate::project::ownership::Owner;
-use crate::project::{declare, directories, wait};
+use crate::project::{declare, directories, stack, wait};
 use crate::runtime::block_on;
 use crate::terminal::interrupt::Signals;
 use crate::terminal::output::Escaping;
@@ -40,7 +44,7 @@ pub struct Run {
     /// Has no effect: the task is always removed when it has ended
     #[arg(long)]
     rm: bool,
-    /// Replace the entrypoint of the service
+    /// Replace the entrypoint of the service, and drop its command
     #[arg(long, value_name = "COMMAND")]
     entrypoint: Option<String>,
     #[command(flatten)]
@@ -86,6 +90,17 @@ impl Run {
     }
 
     fn execute(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
+        let entrypoint = self.entrypoint.as_deref().map(parse::words).transpose();
+        let entrypoint = entrypoint.map_err(anyhow::Error::msg)?;
+        let name = self.task.args(outer).name()?;
+        let found = ProjectNode::find(choice, &name)?;
+        if found.is_running() {
+            let client = block_on(found.client(&name))?;
+            if !block_on(stack::services(&client, &name))?.is_empty() {
+                return block_on(self.run_in_stack(&client, &name, entrypoint));
+            }
+        }
+
         let (args, mut loaded, mut project) = self.task.load(outer)?;
         if self.no_deps {
             let others = project
@@ -120,15 +135,30 @@ impl Run {
             let (_, names) = declare::dependencies(client, &project).await?;
             start_dependencies(&node, client, &loaded, &project, service).await?;
 
-            let entrypoint = self.entrypoint.as_deref().map(parse::words).transpose();
-            let entrypoint = entrypoint.map_err(anyhow::Error::msg)?;
             let request = self
                 .task
-                .request(&loaded, service, &image, &names, |settings| {
-                    settings.entrypoint = entrypoint.or(settings.entrypoint.take());
-                });
+                .request(&loaded, service, &image, &names, entrypoint);
             self.task.run(client, request).await
         })
+    }
+
+    /// Builds nothing, and starts no other service.
+    async fn run_in_stack(
+        &self,
+        client: &Client,
+        stack: &str,
+        entrypoint: Option<Vec<String>>,
+    ) -> anyhow::Result<()> {
+        ensure!(
+            !self.build,
+            "{stack} is a deployed stack, so the command runs with its image; leave out --build"
+        );
+        let service = self.task.service_name(stack);
+        let mut request = self.task.copy_request(client, stack, &service).await?;
+        request.settings.entrypoint = entrypoint;
+
+        eprintln!("Using the deployed service {service}");
+        self.task.run(client, request).await
     }
 }
 
@@ -142,19 +172,16 @@ impl Exec {
             self.task.words.len() > 1,
             "the command is missing: use 'compose exec SVC COMMAND'"
         );
-        let (_, loaded, project) = self.task.load(outer)?;
-        let node = ProjectNode::find(choice, &project.name)?;
+        let project = self.task.args(outer).name()?;
+        let node = ProjectNode::find(choice, &project)?;
 
         block_on(async {
-            let (client, mut service) = (
-                node.client(&project.name).await?,
-                self.task.service(&project).clone(),
-            );
-            let key = &service.key.clone();
+            let client = node.client(&project).await?;
+            let (key, service) = (&self.task.words[0], self.task.service_name(&project));
             let not_running =
                 || format!("service {key} has no running task: use 'minicloud compose run {key}'");
             let mut tasks = client
-                .service_tasks(&service.name)
+                .service_tasks(&service)
                 .await
                 .with_context(not_running)?;
             tasks.retain(|it| {
@@ -166,7 +193,7 @@ impl Exec {
                 .min_by_key(|it| it.slot)
                 .with_context(not_running)?;
 
-            let template = client.service(&service.name).await?.spec.task;
+            let template = client.service(&service).await?.spec.task;
             let name = template.image.name.trim_end_matches(":latest");
             ensure!(
                 minicloud_bundled::IMAGES.iter().all(|it| it.name != name),
@@ -178,34 +205,25 @@ impl Exec {
                 "service {key} keeps its volumes to itself: set 'share_volumes: true' in its x-minicloud"
             );
 
-            // The file can have changed since the task started.
-            service.env = template.env.clone();
-            service
-                .mounts
-                .retain(|it| !matches!(it.source, MountSource::Volume(_)));
-            let image = Resolved {
-                image: template.image.digest.to_string(),
-                name: Some(template.image.name.clone()),
-                built: None,
-            };
-            let names = files::find(&client, &project).await?;
-            let mut request = self
-                .task
-                .request(&loaded, &service, &image, &names, |settings| {
-                    settings.share_volumes = has_volumes.then_some(true);
-                    (settings.entrypoint, settings.beside) = (Some(Vec::new()), Some(task.id));
-                });
-            request.mounts = template.mounts.clone();
-            request.constraints =
-                Vec::from_iter(task.node_id.map(|node| format!("node.id=={node}")));
+            let mut request = self.task.copy_request(&client, &project, &service).await?;
+            (request.settings.entrypoint, request.settings.beside) =
+                (Some(Vec::new()), Some(task.id));
             self.task.run(&client, request).await
         })
     }
 }
 
 impl Task {
+    fn args(&self, outer: &ProjectArgs) -> ProjectArgs {
+        ProjectArgs::from(self.project.clone()).within(outer)
+    }
+
+    fn service_name(&self, project: &str) -> String {
+        format!("{project}_{}", self.words[0].to_lowercase())
+    }
+
     fn load(&self, outer: &ProjectArgs) -> anyhow::Result<(ProjectArgs, Loaded, Project)> {
-        let args = ProjectArgs::from(self.project.clone()).within(outer);
+        let args = self.args(outer);
         let (loaded, project) = args.checked(Wanted {
             services: vec![self.words[0].clone()],
             ..Wanted::default()
@@ -231,15 +249,10 @@ impl Task {
         service: &Service,
         image: &Resolved,
         names: &Names,
-        adjust: impl FnOnce(&mut SettingsChange),
+        entrypoint: Option<Vec<String>>,
     ) -> CreateService {
         let mut job = service.clone();
-        let suffix = generated_name("run");
-        job.name = format!(
-            "{:.*}-{suffix}",
-            NAME_CHARS_MAX - suffix.len() - 1,
-            service.name
-        );
+        job.name = job_name(&service.name);
         (job.mode, job.restart.condition) = (
             Mode::ReplicatedJob { completions: 1 },
             RestartCondition::None,
@@ -250,31 +263,56 @@ impl Task {
         job.networks
             .iter_mut()
             .for_each(|network| network.aliases.clear());
-        if self.words.len() > 1 {
+        // The command of the service is meant for its own entrypoint.
+        if self.words.len() > 1 || entrypoint.is_some() {
             job.args = self.words[1..].to_vec();
         }
-        job.env.extend(parse::resolve_env(self.env.clone(), |key| {
-            std::env::var(key).ok()
-        }));
-        job.env.extend(
-            self.is_on_terminal()
-                .then(|| (TERMINAL_VARIABLE.to_owned(), "1".to_owned())),
-        );
+        job.env.extend(self.variables());
 
         let mut change = job.change(loaded);
         change.settings.workdir = self.workdir.clone().or(change.settings.workdir);
         (change.settings.automation, change.settings.idle_timeout_ms) = (Default::default(), None);
-        adjust(&mut change.settings);
+        change.settings.entrypoint = entrypoint.or(change.settings.entrypoint);
         CreateService {
-            labels: [
-                (LABEL.to_owned(), "true".to_owned()),
-                (super::labels::ONE_OFF_OF.to_owned(), loaded.name.clone()),
-            ]
-            .into(),
+            labels: labels(&loaded.name),
             foreground: true,
             console: true,
             ..declare::request(loaded, &job, image, names).with_change(&change)
         }
+    }
+
+    /// The node takes the other settings from the service.
+    async fn copy_request(
+        &self,
+        client: &Client,
+        project: &str,
+        service: &str,
+    ) -> anyhow::Result<CreateService> {
+        let version = client.version().await?.version;
+        ensure!(
+            ClusterVersion::of_program(&version) >= Some(ClusterVersion::V0_6),
+            "this needs version 0.6 on the node, which has {version}; upgrade or restart it first"
+        );
+
+        let mut request = CreateService {
+            name: Some(job_name(service)),
+            copy_of: Some(service.to_owned()),
+            labels: labels(project),
+            console: true,
+            args: self.words[1..].to_vec(),
+            env: self.variables(),
+            ..CreateService::default()
+        };
+        request.settings.workdir.clone_from(&self.workdir);
+        Ok(request)
+    }
+
+    fn variables(&self) -> BTreeMap<String, String> {
+        let mut variables = parse::resolve_env(self.env.clone(), |key| std::env::var(key).ok());
+        if self.is_on_terminal() {
+            variables.insert(TERMINAL_VARIABLE.to_owned(), "1".to_owned());
+        }
+        variables
     }
 
     async fn run(&self, client: &Client, request: CreateService) -> anyhow::Result<()> {
@@ -289,6 +327,18 @@ impl Task {
         };
         one_off.run(client, request, Signals::listen()?).await
     }
+}
+
+fn job_name(service: &str) -> String {
+    let suffix = generated_name("run");
+    format!("{service:.*}-{suffix}", NAME_CHARS_MAX - suffix.len() - 1)
+}
+
+fn labels(project: &str) -> Labels {
+    Labels::from([
+        (LABEL.to_owned(), "true".to_owned()),
+        (super::labels::ONE_OFF_OF.to_owned(), project.to_owned()),
+    ])
 }
 
 async fn start_dependencies(

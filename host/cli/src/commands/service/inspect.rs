@@ -71,7 +71,7 @@ fn pretty(service: &ServiceDetail, now_ms: u64) -> String {
         if is_job {
             String::new()
         } else {
-            update_config(config)
+            update_config(config, spec.update_order(config))
         }
     };
 
@@ -336,16 +336,15 @@ fn restart(service: &ServiceDetail) -> String {
     format!("{condition}, {delay}{attempts}{window}")
 }
 
-fn update_config(update: &UpdateConfig) -> String {
+fn update_config(update: &UpdateConfig, order: UpdateOrder) -> String {
     let parallelism = if update.parallelism == 0 {
         "all".to_owned()
     } else {
         update.parallelism.to_string()
     };
-    let order = match update.order {
-        Some(UpdateOrder::StopFirst) => ", stop-first",
-        Some(UpdateOrder::StartFirst) => ", start-first",
-        None => "",
+    let order = match order {
+        UpdateOrder::StopFirst => "stop-first",
+        UpdateOrder::StartFirst => "start-first",
     };
     let action = match update.failure_action {
         FailureAction::Pause => "pause",
@@ -359,7 +358,7 @@ fn update_config(update: &UpdateConfig) -> String {
 
     let (delay, monitor) = (time(update.delay_ms), time(update.monitor_ms));
     format!(
-        "{parallelism} at once{order}, delay {delay}, monitor {monitor}, on failure{ratio} {action}"
+        "{parallelism} at once, {order}, delay {delay}, monitor {monitor}, on failure{ratio} {action}"
     )
 }
 
@@ -441,7 +440,7 @@ Health check:       GET /up every 2s, timeout 5s, 3 tries, start period 3s
 Restart:            on-failure, delay 5s, at most 3 times in 60s
 Stop grace period:  10s
 Rolling update:     2 at once, stop-first, delay 0, monitor 1500ms, on failure pause
-Rollback:           1 at once, delay 0, monitor 500ms, on failure pause
+Rollback:           1 at once, stop-first, delay 0, monitor 500ms, on failure pause
 Egress:             none
 Endpoint mode:      vip
 Virtual IPs:        back 10.1.0.2

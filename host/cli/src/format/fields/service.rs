@@ -2,8 +2,8 @@
 use minicloud_client::types::{NetworkSummary, ServiceDetail, ServiceSummary, ServiceVip};
 use minicloud_core::spec::settings::Shown;
 use minicloud_core::spec::{
-    FileReference, HealthCheck, HealthProbe, Labels, PublishMode, PublishedPort, ServiceMode,
-    ServiceSpec, TaskTemplate, UpdateConfig, UpdateOrder,
+    FileReference, HealthCheck, HealthProbe, Labels, PublishedPort, ServiceMode, ServiceSpec,
+    TaskTemplate, UpdateConfig,
 };
 
 use super::With;
@@ -237,18 +237,7 @@ fn update_config(config: &UpdateConfig, spec: &ServiceSpec) -> Record {
         "FailureAction" => variant(config.failure_action),
         "Monitor" => duration(config.monitor_ms),
         "MaxFailureRatio" => Field::Float(f64::from(config.max_failure_permille) / 1e3),
-        "Order" => variant(order(config, spec)),
-    }
-}
-
-/// The order that the planner uses. Only one task at a time can mount a volume.
-fn order(config: &UpdateConfig, spec: &ServiceSpec) -> UpdateOrder {
-    let has_host_port = spec.ports.iter().any(|port| port.mode == PublishMode::Host);
-    match config.order {
-        _ if spec.task.volumes().next().is_some() => UpdateOrder::StopFirst,
-        Some(order) => order,
-        None if has_host_port => UpdateOrder::StopFirst,
-        None => UpdateOrder::StartFirst,
+        "Order" => variant(spec.update_order(config)),
     }
 }
 

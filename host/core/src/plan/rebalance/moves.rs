@@ -168,7 +168,7 @@ fn can_move(
 
     let is_seamless = match has_volumes(service) {
         true => template.volumes().all(can_follow),
-        false => !stops_first(service),
+        false => !stops_first(state, service),
     };
     matches!(service.spec.mode, ServiceMode::Replicated { .. })
         && !service.removing

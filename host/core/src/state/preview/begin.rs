@@ -2,8 +2,8 @@
 use crate::access::check_stack;
 use crate::access::object::is_named_after;
 use crate::command::Rejection;
-use crate::limits::{PREVIEW_NAME_CHARS_MAX, PREVIEWS_PER_STACK_MAX};
-use crate::preview::{HOST_SEPARATOR, Preview, PreviewState, PreviewUpdate};
+use crate::limits::PREVIEWS_PER_STACK_MAX;
+use crate::preview::{Preview, PreviewState, PreviewUpdate, check_name};
 use crate::state::{ClusterState, Writer};
 
 impl Writer<'_> {
@@ -140,22 +140,6 @@ impl ClusterState {
             || self.deployments().any(|row| is_in(&row.stack))
             || self.previews().any(|other| is_in(&other.stack))
     }
-}
-
-fn check_name(name: &str) -> Result<(), Rejection> {
-    let is_allowed = |c: u8| c.is_ascii_lowercase() || c.is_ascii_digit() || c == b'-';
-    if (1..=PREVIEW_NAME_CHARS_MAX).contains(&name.len())
-        && name.bytes().all(is_allowed)
-        && name.trim_matches('-') == name
-        && !name.contains(HOST_SEPARATOR)
-    {
-        return Ok(());
-    }
-
-    Err(Rejection::Invalid(format!(
-        "invalid name '{:.100}' for a preview: use at most {PREVIEW_NAME_CHARS_MAX} lowercase letters, digits and single hyphens, such as pr-42",
-        name.escape_debug().to_string()
-    )))
 }
 
 fn taken(stack: &str) -> Rejection {

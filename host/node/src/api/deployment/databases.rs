@@ -1,23 +1,24 @@
-//! Finds the bundled databases that the jobs of a deployment can change, so that they get a snapshot first.
+//! Finds the data that the jobs of a deployment can change, so that it gets a snapshot first.
 use std::collections::BTreeSet;
 
 use minicloud_core::deployment::{Deployment, DeploymentSnapshot, DeploymentState, STACK_LABEL};
 use minicloud_core::filled;
-use minicloud_core::id::NetworkId;
 use minicloud_core::spec::{MountKind, ServiceSpec, has_placeholder};
 use minicloud_core::state::ClusterState;
 
 use super::super::{Context, sql};
 
-/// Returns the volumes with data of the stack's databases that a new job can reach. Warns of the data that it can
-/// reach and that gets no snapshot.
+/// Returns the volumes with data that a new job can write: those that it mounts, and those of the stack's databases
+/// that it can reach. Warns of such data that gets no snapshot.
 pub(super) fn snapshots(
     api: &Context,
     state: &ClusterState,
     row: &Deployment,
     warnings: &mut Vec<String>,
 ) -> Vec<DeploymentSnapshot> {
-    let networks = networks_of_new_jobs(state, row);
+    let jobs = new_jobs(state, row);
+    let attachments = jobs.iter().flat_map(|job| &job.networks);
+    let networks = BTreeSet::from_iter(attachments.map(|it| it.network));
     let is_reached_database = |spec: &ServiceSpec| {
         let mut own = spec.networks.iter();
         own.any(|it| networks.contains(&it.network))
@@ -58,6 +59,10 @@ pub(super) fn snapshots(
             ));
         }
     }
+    for job in jobs {
+        volumes.extend(written_volumes(state, job));
+        unprotected.extend(bind_warnings(job));
+    }
     warnings.extend(unprotected);
 
     let has_data = |name: &String| state.volume_named(name).is_some_and(|it| it.node.is_some());
@@ -65,16 +70,31 @@ pub(super) fn snapshots(
     Vec::from_iter(volumes.map(|volume| filled!(DeploymentSnapshot { volume })))
 }
 
-fn networks_of_new_jobs(state: &ClusterState, row: &Deployment) -> BTreeSet<NetworkId> {
-    let mut networks = BTreeSet::new();
-    for step in row.steps.iter().filter(|step| step.ends()) {
-        if let Some(job) = &step.spec
-            && !has_run(state, &row.stack, job)
-        {
-            networks.extend(job.networks.iter().map(|it| it.network));
+fn new_jobs<'a>(state: &ClusterState, row: &'a Deployment) -> Vec<&'a ServiceSpec> {
+    let steps = row.steps.iter().filter(|step| step.ends());
+    let jobs = steps.filter_map(|step| step.spec.as_deref());
+    jobs.filter(|job| !has_run(state, &row.stack, job))
+        .collect()
+}
+
+/// A name with a placeholder stands for each volume of the stack that it can become.
+fn written_volumes(state: &ClusterState, job: &ServiceSpec) -> Vec<String> {
+    let mut volumes = Vec::new();
+    let written = job.task.mounts.iter().filter(|mount| !mount.read_only);
+    for name in written.filter_map(|mount| mount.volume()) {
+        if !has_placeholder(name) {
+            volumes.push(name.clone());
+            continue;
+        }
+
+        let start = name.split("{{").next().unwrap_or(name);
+        let stack = job.labels.get(STACK_LABEL).into_iter();
+        for service in stack.flat_map(|stack| state.services_of_stack(stack)) {
+            let used = state.volumes_of_service(service.id).into_iter();
+            volumes.extend(used.filter(|volume| volume.starts_with(start)));
         }
     }
-    networks
+    volumes
 }
 
 /// Whether the job was the same in the last deployment that had it and succeeded.
@@ -87,13 +107,13 @@ fn has_run(state: &ClusterState, stack: &str, job: &ServiceSpec) -> bool {
     last.is_some_and(|last| last.task == job.task)
 }
 
-fn bind_warnings(database: &ServiceSpec) -> impl Iterator<Item = String> {
-    let mounts = database.task.mounts.iter();
+fn bind_warnings(service: &ServiceSpec) -> impl Iterator<Item = String> {
+    let mounts = service.task.mounts.iter();
     let written = mounts.filter(|mount| mount.kind == MountKind::Bind && !mount.read_only);
     written.map(|mount| {
         format!(
-            "the bind mount {} of {} gets no snapshot before the jobs; keep the database in a volume",
-            mount.target, database.name
+            "the bind mount {} of {} gets no snapshot before the jobs; keep the data in a volume",
+            mount.target, service.name
         )
     })
 }

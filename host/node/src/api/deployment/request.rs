@@ -13,7 +13,7 @@ use minicloud_service_spec::check_version;
 use super::super::error::ApiError;
 use super::super::route_ports::check_fallback;
 use super::super::service::{described_spec, rollback};
-use super::super::{Context, transfer};
+use super::super::{Context, sql, transfer};
 use super::databases;
 use crate::limits::{DEPLOYMENT_BYTES_MAX, DEPLOYMENT_TEXT_CHARS_MAX};
 
@@ -152,6 +152,7 @@ pub(super) async fn check_rollback(
 ) -> Result<Vec<String>, ApiError> {
     let mut warnings = Vec::new();
     for spec in row.steps.iter().filter_map(|step| step.spec.as_deref()) {
+        sql::check_token(api, spec)?;
         let mut services = state.services_of_stack(&row.stack);
         let current = services.find(|service| service.spec.name == spec.name);
         api.check_restricted_rollback(current.map(|service| &*service.spec), spec)?;

@@ -164,6 +164,13 @@ impl<'a> Objects<'a> {
             let what = format!("the other services on the network {name:.100}");
             confiner.leave_out(what, "add them in compose.preview.yml", "--network NAME");
         }
+        let mut existing = self.state.networks.values().map(|network| &network.spec);
+        if existing.any(|spec| spec.name == own && spec.internal != is_internal) {
+            return Err(ApiError::conflict(format!(
+                "'internal' of the network {own} cannot change; run 'minicloud preview rm {}' first",
+                self.row.stack
+            )));
+        }
         Ok(self.own_network(own, confiner.labels(&Labels::new()), is_internal))
     }
 

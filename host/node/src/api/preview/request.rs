@@ -14,10 +14,10 @@ use minicloud_core::spec::{Image, ServiceSpec};
 use minicloud_core::state::ClusterState;
 use minicloud_service_spec::preview::{Confiner, clones, scrub_steps};
 
-use super::super::Context;
 use super::super::dashboard::session::secret;
 use super::super::deployment::request::{check_size, check_texts, resolve};
 use super::super::error::ApiError;
+use super::super::{Context, sql};
 use super::objects::Objects;
 
 pub(super) struct Plan {
@@ -71,18 +71,24 @@ pub(super) async fn plan(
         }
     }
     confiner.route(&mut specs, settings.domain())?;
+    specs
+        .iter()
+        .try_for_each(|spec| sql::check_token(api, spec))?;
     let left_out = Vec::from_iter(confiner.left_out);
 
     let mut new = row.clone();
     if resets {
         (new.clones, new.is_scrubbed) = (Vec::new(), false);
     }
+    if !resets && request.needs_scrub {
+        check_was_scrubbed(&row)?;
+    }
     if resets && row.has_data {
         let scrub = match state.scrub_of(&row.origin) {
             [] => Vec::new(),
             _ => scrub_steps(state, &row, objects.scrub_network())?,
         };
-        check_has_data(state, &row, request.needs_scrub && scrub.is_empty())?;
+        check_has_data(state, &row)?;
         new.clones = clones(state, &row, &specs, &scrub)?;
         for clone in new.clones.iter().filter(|clone| !clone.is_scrubbed) {
             check_was_not_scrubbed(&row, &clone.source)?;
@@ -100,6 +106,9 @@ pub(super) async fn plan(
                 "the clone of {} is not scrubbed; to hide its data, {advice}",
                 clone.source
             ));
+        }
+        if request.needs_scrub {
+            check_scrub_is_deployed(state, &row.origin, &request.scrub_jobs)?;
         }
         if !scrub.is_empty() && !new.clones.is_empty() {
             new.scrub = Some(Arc::new(deployment(
@@ -238,19 +247,40 @@ async fn image(
     Ok((image, defaults))
 }
 
-fn check_has_data(state: &ClusterState, row: &Preview, lacks_scrub: bool) -> Result<(), ApiError> {
+fn check_has_data(state: &ClusterState, row: &Preview) -> Result<(), ApiError> {
     let origin = &row.origin;
     if state.services_of_stack(origin).next().is_none() {
         return Err(ApiError::conflict(format!(
             "{origin} is not deployed, so it has no data to clone; deploy it first, or leave out --with-data"
         )));
     }
-    if lacks_scrub {
+    Ok(())
+}
+
+fn check_scrub_is_deployed(
+    state: &ClusterState,
+    origin: &str,
+    jobs: &[String],
+) -> Result<(), ApiError> {
+    let deployed = state.scrub_of(origin);
+    let is_deployed = |name: &String| deployed.iter().any(|job| job.name == *name);
+    if deployed.is_empty() || !jobs.iter().all(is_deployed) {
         return Err(ApiError::conflict(format!(
             "the job that scrubs the data is not in the deployed {origin} yet; deploy it there first, or leave out --with-data"
         )));
     }
     Ok(())
+}
+
+/// The files have a scrub, which was added after the preview got its data.
+fn check_was_scrubbed(row: &Preview) -> Result<(), ApiError> {
+    if row.clones.is_empty() || row.clones.iter().any(|clone| clone.is_scrubbed) {
+        return Ok(());
+    }
+    Err(ApiError::conflict(format!(
+        "the preview {} has data that no job has scrubbed; clone it again with --reset-data, or run 'minicloud preview rm {}'",
+        row.stack, row.stack
+    )))
 }
 
 /// Those who can visit the preview were trusted only with scrubbed data.

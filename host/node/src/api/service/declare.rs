@@ -15,7 +15,7 @@ use minicloud_service_spec::{self as spec, egress_network};
 use super::super::client_version::ClientVersion;
 use super::super::error::ApiError;
 use super::super::extract::Body;
-use super::super::{Context, State, transfer};
+use super::super::{Context, State, sql, transfer};
 use crate::api::route_ports::check_fallback;
 use crate::limits::API_STALE_TRIES_MAX;
 
@@ -38,6 +38,7 @@ pub async fn check(
     let networks = request.networks.clone();
     let spec = spec::detached(request, image, defaults)?;
     spec.check()?;
+    sql::check_token(&api, &spec)?;
 
     let state = api.read().await?;
     spec::check_version(&state, &spec)?;
@@ -150,6 +151,11 @@ pub async fn described_spec(
     image: Image,
     defaults: ImageDefaults,
 ) -> Result<(ServiceSpec, Vec<String>), ApiError> {
+    if request.copy_of.is_some() {
+        return Err(ApiError::invalid(
+            "only a request to create a service can have 'copy_of'; remove the field",
+        ));
+    }
     let ignored = egress_network::ignore_in_create(state, &mut request);
     let has_no_rules = request.egress.rules.is_empty();
     let mut spec = spec::create(state, request, image, defaults)?;
@@ -157,6 +163,7 @@ pub async fn described_spec(
     // The answer "unchanged" would confirm guessed values.
     api.check(|grants| grants.check_spec(state, &spec))?;
     check_fallback(api, state, &spec).await?;
+    sql::check_token(api, &spec)?;
 
     // A service from before version 0.3 stays closed until its description has a rule.
     let mut services = state.services.values();

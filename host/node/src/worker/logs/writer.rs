@@ -12,12 +12,13 @@ use std::sync::atomic::Ordering;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::SystemTime;
 
+use minicloud_core::id::{ServiceId, TaskId};
 use minicloud_core::task::LogStream;
 use rustix::io::Errno;
 use tokio::sync::oneshot;
 use tracing::warn;
 
-use super::{LogRecord, TaskLog, file};
+use super::{LogRecord, TaskLog, file, previews};
 use crate::limits::{LOG_BATCH_PAUSE, LOG_FILE_BYTES_MAX, LOG_FILES_MAX, LOG_TOTAL_BYTES_MAX};
 
 /// After this number of bytes, the thread checks the total size of all log files.
@@ -35,6 +36,8 @@ pub struct Writer {
 
 enum Work {
     Write(Arc<TaskLog>),
+    Mark(TaskId, ServiceId),
+    Purge(TaskId, ServiceId),
     Flushed(oneshot::Sender<()>),
 }
 
@@ -60,6 +63,16 @@ impl Writer {
 
     pub fn wake(&self, log: &Arc<TaskLog>) {
         let _ = self.queue.send(Work::Write(log.clone()));
+    }
+
+    /// Marks the log of a task as that of a preview, before its first line is written.
+    pub fn mark(&self, task: TaskId, service: ServiceId) {
+        let _ = self.queue.send(Work::Mark(task, service));
+    }
+
+    /// Deletes a marked log, after the lines that wait have been written.
+    pub fn purge(&self, task: TaskId, service: ServiceId) {
+        let _ = self.queue.send(Work::Purge(task, service));
     }
 
     pub fn end_pause(&self) {
@@ -113,6 +126,16 @@ impl Thread {
     fn handle(&mut self, work: Work) {
         match work {
             Work::Write(log) => self.write(&log),
+            Work::Mark(task, service) => {
+                if let Err(error) = File::create(previews::marker(&self.directory, task, service)) {
+                    warn!(%task, %error, "cannot mark the log of a preview");
+                }
+            }
+            Work::Purge(task, service) => {
+                if let Err(error) = purge(&self.directory, task, service) {
+                    warn!(%task, %error, "cannot delete the log of a preview");
+                }
+            }
             Work::Flushed(done) => drop(done.send(())),
         }
 
@@ -211,11 +234,29 @@ fn notice(next_to: Option<&LogRecord>, text: &str) -> LogRecord {
     }
 }
 
+/// The marker is removed last, so that the next process completes an interrupted purge.
+fn purge(directory: &Path, task: TaskId, service: ServiceId) -> io::Result<()> {
+    for path in [
+        file::rotated(directory, task),
+        file::current(directory, task),
+        previews::marker(directory, task, service),
+    ] {
+        match fs::remove_file(path) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+            removed => removed?,
+        }
+    }
+    Ok(())
+}
+
 /// Removes the oldest log files while there are too many or their total size is too large.
 fn sweep(directory: &Path) -> io::Result<()> {
     let mut files = Vec::new();
     for entry in fs::read_dir(directory)? {
         let entry = entry?;
+        if previews::is_marker(&entry.path()) {
+            continue;
+        }
         // If the file was just rotated, the next sweep includes it.
         if let Ok(metadata) = entry.metadata() {
             let modified = metadata.modified().unwrap_or(SystemTime::UNIX_EPOCH);

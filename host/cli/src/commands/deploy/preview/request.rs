@@ -66,17 +66,16 @@ impl Deploy {
         survey::of_builds(client, &mut loaded, &mut project).await?;
 
         let flags = &self.preview;
+        let scrub = scrub::in_files(&self.project, &loaded)?;
         let internal = project.networks.iter().filter(|network| network.internal);
         let mut request = filled!(DeployPreview {
             id: Some(new_id()),
             name: name.to_owned(),
             with_data: flags.with_data,
             reset_data: flags.reset_data,
-            needs_scrub: loaded
-                .compose
-                .services
-                .keys()
-                .any(|key| scrub::is_job(&loaded, key)),
+            needs_scrub: scrub.is_some(),
+            // For a single job, `needs_scrub` is enough, and nodes of version 0.5 know it.
+            scrub_jobs: scrub.filter(|jobs| jobs.len() > 1).unwrap_or_default(),
             expires_in_ms: flags.expires,
             internal_networks: internal.map(|network| network.name.clone()).collect(),
             timeout_ms: self.timeout,
