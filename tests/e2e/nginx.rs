@@ -34,7 +34,8 @@ const FILES: &str = "app.html index.html missing.html private/index.html private
     Report.CSV docs/guide.html folder/index.html strict/a.txt";
 const PATHS: &str = "/ /app.html /any/page /a.png /private/ /private/a.txt /%70rivate/a.txt //private/a.txt \
     /x/../private/a.txt /private%2Fa.txt /members/1 /assets/a.js /assets/a.js?v=1 /assets/b.csv /assets/none.js \
-    /Report.CSV /Report.CS%56 /health /old/1 /docs/guide /docs/none /folder /folder/ /strict /strict/ /strict/a /loop /../a";
+    /Report.CSV /Report.CSV.gz /Report.CSV.br /Report.CS%56 \
+    /health /old/1 /docs/guide /docs/none /folder /folder/ /strict /strict/ /strict/a /loop /../a";
 
 fn write(path: &Path, content: &str) {
     std::fs::create_dir_all(path.parent().unwrap()).unwrap();
@@ -61,7 +62,8 @@ fn answer(ip: IpAddr, port: u16, path: &str) -> String {
         names.iter().any(|name| line.starts_with(name)) && !is_default && status != "400"
     };
     let headers = BTreeSet::from_iter(head.lines().filter(is_compared));
-    let body = Some(body).filter(|body| body.starts_with("file ") || *body == "ok\n");
+    let body = Some(body.trim_end_matches(' '))
+        .filter(|body| body.starts_with("file ") || *body == "ok\n");
     format!("{path}: {status} {headers:?} {body:?}")
 }
 
@@ -73,7 +75,11 @@ fn the_answers_are_those_of_nginx() {
     let cluster = Cluster::new();
     let (node, folder) = (&cluster.nodes[0], cluster.folder().join("site"));
     for name in FILES.split_whitespace() {
-        write(&folder.join("html").join(name), &format!("file {name}"));
+        // A build stores compressed copies of files of this size.
+        write(
+            &folder.join("html").join(name),
+            &format!("file {name:2000}"),
+        );
     }
     write(
         &folder.join("Dockerfile"),

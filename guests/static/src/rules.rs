@@ -9,6 +9,7 @@ use crate::answer::Answer;
 use crate::folder::{Entry, Folder};
 use format::{Location, Pattern, Reply, Rules, Target};
 use regex_lite::Regex;
+use std::collections::BTreeSet;
 use std::io;
 use std::path::Path;
 use std::rc::Rc;
@@ -20,6 +21,7 @@ const SUCCESSES: [u16; 10] = [200, 201, 204, 206, 301, 302, 303, 304, 307, 308];
 
 pub struct Locations {
     all: Vec<(Location, Option<Regex>)>,
+    own_copies: BTreeSet<String>,
 }
 
 pub struct Decision<'a> {
@@ -77,7 +79,10 @@ impl Locations {
             };
             all.push((location, expression));
         }
-        Ok(Some(Self { all }))
+        Ok(Some(Self {
+            all,
+            own_copies: rules.own_copies,
+        }))
     }
 
     /// `path` is decoded, and has no empty parts. Returns `None` if no location matches.
@@ -94,7 +99,13 @@ impl Locations {
         for count in 0.. {
             let mut step = match count {
                 0 if location.is_internal => Step::Done(Outcome::Status(404)),
-                ..=INTERNAL_REDIRECTS_MAX => step(location, &mut path, folder)?,
+                ..=INTERNAL_REDIRECTS_MAX => {
+                    let files = Files {
+                        folder: location.has_files.then_some(&mut *folder),
+                        own_copies: &self.own_copies,
+                    };
+                    step(location, &mut path, files)?
+                }
                 _ => break,
             };
 
@@ -172,7 +183,7 @@ impl Locations {
 fn step<'a>(
     location: &'a Location,
     path: &mut String,
-    folder: &mut Folder,
+    mut files: Files<'_>,
 ) -> io::Result<Step<'a>> {
     match &location.reply {
         Some(Reply {
@@ -183,9 +194,6 @@ fn step<'a>(
         None if location.is_denied => return Ok(Step::Done(Outcome::Status(403))),
         None => {}
     }
-    let mut files = Files {
-        folder: location.has_files.then_some(folder),
-    };
 
     if let Some(fallback) = &location.fallback {
         match (files.first(&location.attempts, path)?, fallback) {
@@ -218,6 +226,7 @@ fn step<'a>(
 /// The files of one location.
 struct Files<'a> {
     folder: Option<&'a mut Folder>,
+    own_copies: &'a BTreeSet<String>,
 }
 
 impl Files<'_> {
@@ -240,7 +249,12 @@ impl Files<'_> {
     }
 
     fn file(&mut self, path: &str) -> io::Result<Option<Rc<Entry>>> {
-        match (&mut self.folder, crate::url_path::name(path)) {
+        let is_of_site =
+            |name: &String| !format::is_compressed(name) || self.own_copies.contains(name);
+        match (
+            &mut self.folder,
+            crate::url_path::name(path).filter(is_of_site),
+        ) {
             (Some(folder), Some(name)) if !path.ends_with('/') => folder.find(&name),
             _ => Ok(None),
         }

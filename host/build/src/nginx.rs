@@ -14,6 +14,6 @@ mod tests;
 
 use minicloud_keys::Table;
 
-pub use files::{Configuration, add_files_of_image};
+pub use files::{Configuration, add_files_of_image, is_configured_alike};
 
 pub const KEYS: Table = Table::new("nginx", include_str!("nginx/nginx.keys"));

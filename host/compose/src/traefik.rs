@@ -112,7 +112,7 @@ impl<'a> Routers<'a> {
             .filter(|_| !derived.routes.is_empty())
         {
             let remedy = format!(
-                "the service at {at} protects all routers of an entry point, and a route would not; {ADVICE}"
+                "the service at {at} may protect all routers of an entry point, and a route would not; {ADVICE}"
             );
             let written = "entryPoints.http.middlewares";
             derived

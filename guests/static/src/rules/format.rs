@@ -2,7 +2,7 @@
 //! file, and an image has both the rules and the server, so the format needs no version.
 
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Its path in the site. It is hidden, so no client can get it.
 pub const FILE: &str = ".minicloud-rules.json";
@@ -13,6 +13,8 @@ pub struct Rules {
     pub locations: Vec<Location>,
     /// The environment variables whose values are a part of the locations.
     pub variables: BTreeMap<String, String>,
+    /// The compressed files of the site itself. The build adds others, which would bypass the location of their original.
+    pub own_copies: BTreeSet<String>,
 }
 
 /// A `location`, with all that it inherits.
@@ -84,4 +86,9 @@ impl Default for Pattern {
     fn default() -> Self {
         Self::Prefix("/".to_owned())
     }
+}
+
+/// Whether the build could have added a file with this name.
+pub fn is_compressed(name: &str) -> bool {
+    name.ends_with(".br") || name.ends_with(".gz")
 }

@@ -40,11 +40,12 @@ impl Context {
         let mut context = Context::with(folder, private)?;
 
         let is_env_file = |inner: &String| {
-            let size_bytes = match fs::symlink_metadata(on_disk(folder, inner)) {
-                Ok(found) if found.is_file() => found.len(),
-                _ => return false,
-            };
-            file_name(inner).starts_with(".env") && size_bytes <= SECRET_BYTES_MAX
+            let real = on_disk(folder, inner).canonicalize().ok();
+            let found = real
+                .filter(|real| real.starts_with(folder))
+                .and_then(|real| real.metadata().ok());
+            file_name(inner).starts_with(".env")
+                && found.is_some_and(|it| it.is_file() && it.len() <= SECRET_BYTES_MAX)
         };
         let tracked = LazyCell::new(|| git::tracked(folder));
         for inner in Vec::from_iter(context.left_out.extract_if(.., is_env_file)) {
@@ -52,7 +53,8 @@ impl Context {
             let entry = match fs::metadata(&file)?.len() {
                 0 => Entry::Memory([].into()),
                 _ => Entry::EnvFile {
-                    is_tracked: tracked.contains(&inner[1..]),
+                    // That Git tracks a link says nothing about its target.
+                    is_tracked: !file.is_symlink() && tracked.contains(&inner[1..]),
                     file: file.into(),
                 },
             };

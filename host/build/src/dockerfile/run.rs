@@ -6,8 +6,9 @@ use super::archive::{self, Extraction};
 use super::copy::{LEFT_OUT, Origin};
 use super::instructions::NO_EFFECT;
 use super::tools::{self, Install, Use};
-use super::{Evaluator, KEYS, Stage, go, node_tools, ruby, users};
+use super::{Base, Evaluator, KEYS, Stage, go, node_tools, ruby, users};
 use crate::findings::SKIP;
+use crate::nginx;
 use crate::programs::sandbox::{Files, Programs, SCRIPT_COMMANDS_MAX, Sandbox};
 use crate::programs::tree::{Entry, Tree};
 
@@ -39,6 +40,10 @@ impl Evaluator<'_, '_> {
         if let Some(home) = stage.home_of(&stage.user) {
             variables.entry("HOME".to_owned()).or_insert(home);
         }
+        let line = args.join(" ");
+        let edits_nginx =
+            stage.base == Base::Nginx && line.contains("sed ") && line.contains("/etc/nginx");
+        let before = edits_nginx.then(|| stage.files.tree.clone());
         let mut tools = Tools {
             stage: stage.index,
             evaluator: self,
@@ -58,6 +63,9 @@ impl Evaluator<'_, '_> {
         let is_unknown = self.runner.is_none() && stage.files.is_incomplete;
         if code != 0 && !is_explained && !is_unknown {
             self.obstacle_of_line(self.with_left_out(problem));
+        }
+        if before.is_some_and(|before| nginx::is_configured_alike(&before, &stage.files.tree)) {
+            self.obstacle_of_line("sed changes nothing, because minicloud has shorter files than the image of nginx: COPY your own configuration");
         }
         if self.runner.is_some() {
             stage.files.is_incomplete = false;

@@ -49,15 +49,25 @@ pub fn add_files_of_image(image: &str, tree: &mut Tree) {
     }
 }
 
+/// Whether both trees have the same text in each file below `/etc/nginx`.
+pub fn is_configured_alike(one: &Tree, other: &Tree) -> bool {
+    let texts = |tree: &Tree| {
+        let files = tree.below("/etc/nginx");
+        Vec::from_iter(files.map(|(name, entry)| (name.to_owned(), entry.content().ok())))
+    };
+    texts(one) == texts(other)
+}
+
 fn main_file() -> String {
     format!(
         "events {{\n}}\nhttp {{\n    default_type application/octet-stream;\n    include {SERVERS}/*.conf;\n}}\n"
     )
 }
 
+/// The blanks are those that Dockerfiles expect when they change the file with `sed`.
 fn default_server(port: u16) -> String {
     format!(
-        "server {{\n    listen {port};\n    location / {{\n        root /usr/share/nginx/html;\n        index index.html index.htm;\n    }}\n}}\n"
+        "server {{\n    listen       {port};\n    server_name  localhost;\n    location / {{\n        root   /usr/share/nginx/html;\n        index  index.html index.htm;\n    }}\n}}\n"
     )
 }
 

@@ -23,6 +23,8 @@ pub struct Site {
     pub port: u16,
     /// The folder of the stage that has the files.
     pub root: String,
+    /// The folders in which any location looks for files.
+    pub folders: Vec<String>,
     pub rules: Rules,
 }
 
@@ -80,6 +82,7 @@ pub fn translate(
     let mut roots = main.chain(&found).map(|(_, _, settings)| &settings.root);
     let root = roots.clone().find(has_files).or(roots.next())?.clone();
 
+    let folders = Vec::from_iter(found.iter().map(|(_, _, settings)| settings.root.clone()));
     let mut locations = Vec::new();
     for (directive, pattern, settings) in found {
         let is_error_page = matches!(&pattern, Pattern::Exact(page) if page.starts_with("/50"));
@@ -105,9 +108,11 @@ pub fn translate(
     Some(Site {
         port: port(server, &mut judge),
         root: path::resolve("/", &root),
+        folders,
         rules: Rules {
             locations,
             variables: configuration.variables.clone(),
+            ..Rules::default()
         },
     })
 }

@@ -46,7 +46,7 @@ fn a_password_is_found_wherever_nginx_would_find_it() {
             PASSWORD,
         ),
         (
-            "RUN sed -i 's/listen 80;/auth_basic staff;/' /etc/nginx/conf.d/default.conf",
+            "RUN sed -i 's/server_name  localhost;/auth_basic staff;/' /etc/nginx/conf.d/default.conf",
             "",
         ),
         (
@@ -127,6 +127,11 @@ fn what_cannot_be_read_or_expressed_is_an_obstacle() {
             "'nginx:entrypoint'",
         ),
         (
+            "RUN sed -i 's/#error_page/auth_basic a; #/' /etc/nginx/conf.d/default.conf",
+            "",
+            "sed changes nothing",
+        ),
+        (
             "CMD envsubst < a > b && nginx",
             "",
             "only the plain command",
@@ -141,10 +146,13 @@ fn what_cannot_be_read_or_expressed_is_an_obstacle() {
         assert!(found.contains(expected), "{lines} {configuration}: {found}");
     }
 
+    let configuration =
+        b"server { root /usr/share/nginx/html; location /media { root /var/www; } }";
     for target in [
         "/etc/nginx/conf.d/a.conf",
         "/etc/nginx",
         "/usr/share/nginx/html/uploads",
+        "/var/www/media",
     ] {
         let start = Start {
             unseen: vec![target.to_owned()],
@@ -155,7 +163,7 @@ fn what_cannot_be_read_or_expressed_is_an_obstacle() {
             ..Options::default()
         };
         assert!(
-            obstacles_with("", b"", &options).contains("'nginx:mount'"),
+            obstacles_with(DEFAULT, configuration, &options).contains("'nginx:mount'"),
             "{target}"
         );
     }

@@ -121,6 +121,7 @@ impl<'a> Survey<'a> {
                         loaded.remove_key(&service.key, "entrypoint");
                         project.volumes.extend(redis::keep_data(
                             service,
+                            loaded,
                             &project.name,
                             project.flavour,
                         ));

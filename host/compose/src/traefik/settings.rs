@@ -1,6 +1,6 @@
 //! The settings of Traefik itself that decide who can reach a service. They are in its command, its variables or a
-//! mounted file.
-use std::path::Path;
+//! file that it gets as a mount or a config.
+use std::path::{Path, PathBuf};
 
 use crate::emit::yaml;
 use crate::files::{self, Files};
@@ -8,13 +8,15 @@ use crate::limits::Budget;
 use crate::place::{Place, Result};
 use crate::tree::{Kind, Node};
 
+/// Where Traefik looks for its settings, unless `--configFile` names a file.
+const FOLDERS: [&str; 2] = ["/etc/traefik", "/"];
 const FILES: [&str; 3] = ["traefik.toml", "traefik.yaml", "traefik.yml"];
 
 #[derive(Clone, Debug, Default)]
 pub struct Settings {
     /// `exposedByDefault=false`
     pub needs_enable: bool,
-    /// The service of a Traefik that puts middlewares or TLS options on an entry point.
+    /// The service of a Traefik that may put middlewares or TLS options on an entry point.
     pub guards_entry_point: Option<Place>,
 }
 
@@ -38,13 +40,35 @@ impl Settings {
                 continue;
             }
 
-            for path in mounted(service).filter(|path| files.is_file(path)) {
-                texts.push(files::read(
-                    files,
-                    &path,
-                    &path.display().to_string(),
-                    budget,
-                )?);
+            let named = texts.iter().find_map(|text| named_file(text));
+            let usual = FOLDERS
+                .iter()
+                .flat_map(|folder| FILES.map(|name| Path::new(folder).join(name)));
+            let wanted = named
+                .clone()
+                .map_or_else(|| Vec::from_iter(usual), |file| vec![file]);
+
+            let count = texts.len();
+            for source in wanted
+                .iter()
+                .flat_map(|file| sources(document, service, file))
+            {
+                match source {
+                    Source::Text(text) => texts.push(text),
+                    Source::File(path) if files.is_file(&path) => {
+                        texts.push(files::read(
+                            files,
+                            &path,
+                            &path.display().to_string(),
+                            budget,
+                        )?);
+                    }
+                    Source::File(_) => {}
+                    Source::Elsewhere => self.guards_entry_point = Some(entry.key_at.clone()),
+                }
+            }
+            if named.is_some() && texts.len() == count {
+                self.guards_entry_point = Some(entry.key_at.clone());
             }
             for text in texts {
                 self.read(&text, &entry.key_at);
@@ -66,7 +90,7 @@ impl Settings {
         self.needs_enable |= ["exposedbydefaultf", "exposedbydefault0"]
             .iter()
             .any(|it| letters.contains(it));
-        let guards = ["httpmiddlewares", "httptlsoptions"]
+        let guards = ["middlewares", "options"]
             .iter()
             .any(|it| letters.contains(it));
         if guards && letters.contains("entrypoints") {
@@ -75,28 +99,63 @@ impl Settings {
     }
 }
 
-/// The paths at which a mount can have the static configuration.
-fn mounted(service: &Node) -> impl Iterator<Item = std::path::PathBuf> {
-    let mounts = match service.get("volumes").map(|volumes| &volumes.kind) {
-        Some(Kind::List(mounts)) => &mounts[..],
-        _ => &[],
-    };
-    let texts =
-        mounts
-            .iter()
-            .filter_map(|mount| match &mount.get("source").unwrap_or(mount).kind {
-                Kind::Scalar(scalar) => Some((scalar.text.to_string(), yaml(mount))),
-                _ => None,
+/// The value of `--configFile`.
+fn named_file(text: &str) -> Option<PathBuf> {
+    const FLAG: &str = "--configfile";
+    let rest = &text[text.to_ascii_lowercase().find(FLAG)? + FLAG.len()..];
+    let mut words = rest.split(|it: char| it.is_whitespace() || "=\"',]".contains(it));
+    Some(Path::new("/").join(words.find(|word| !["", "-"].contains(word))?))
+}
+
+enum Source {
+    File(PathBuf),
+    Text(String),
+    /// A config that this document does not have.
+    Elsewhere,
+}
+
+/// What the mounts and configs of a service put at a path of its container.
+fn sources(document: &Node, service: &Node, file: &Path) -> Vec<Source> {
+    let mut found = Vec::new();
+    for mount in items(service, "volumes") {
+        let mut parts = text(mount).into_iter().flat_map(|short| short.split(':'));
+        let mut part = |key| parts.next().or_else(|| text(mount.get(key)?));
+        if let (Some(source), Some(target)) = (part("source"), part("target"))
+            && let Ok(inside) = file.strip_prefix(target)
+        {
+            found.push(Source::File(
+                Path::new(source)
+                    .components()
+                    .chain(inside.components())
+                    .collect(),
+            ));
+        }
+    }
+
+    for used in items(service, "configs") {
+        let name = text(used.get("source").unwrap_or(used)).unwrap_or_default();
+        if Path::new("/").join(used.get("target").and_then(text).unwrap_or(name)) == file {
+            let value = |key| text(document.get("configs")?.get(name)?.get(key)?);
+            found.push(match (value("file"), value("content")) {
+                (Some(path), _) => Source::File(path.into()),
+                (_, Some(content)) => Source::Text(content.to_owned()),
+                _ => Source::Elsewhere,
             });
-    texts.flat_map(|(text, whole)| {
-        let source = Path::new(text.split(':').next().unwrap_or_default());
-        let itself = FILES
-            .iter()
-            .any(|name| whole.contains(name))
-            .then(|| source.to_owned());
-        FILES
-            .map(|name| source.join(name))
-            .into_iter()
-            .chain(itself)
-    })
+        }
+    }
+    found
+}
+
+fn items<'a>(service: &'a Node, key: &str) -> &'a [Node] {
+    match service.get(key).map(|list| &list.kind) {
+        Some(Kind::List(items)) => items,
+        _ => &[],
+    }
+}
+
+fn text(node: &Node) -> Option<&str> {
+    match &node.kind {
+        Kind::Scalar(scalar) => Some(&scalar.text),
+        _ => None,
+    }
 }

@@ -39,7 +39,9 @@ pub fn describe(plan: &mut Plan, stage: &Stage, at: &str) {
 /// The steps of the build may have changed the configuration, so this reads it again.
 pub fn image(stage: &Stage, work: &Work, plan: &mut Plan, job: &Job) -> anyhow::Result<Output> {
     let mut findings = Findings::default();
-    let Site { root, rules, .. } = read(stage, &plan.options, &mut findings)?;
+    let Site {
+        root, mut rules, ..
+    } = read(stage, &plan.options, &mut findings)?;
     findings.check()?;
 
     let mut files = stage.files.tree.files(&root)?;
@@ -49,6 +51,11 @@ pub fn image(stage: &Stage, work: &Work, plan: &mut Plan, job: &Job) -> anyhow::
         "the Dockerfile leaves no files in {root}: copy the site there"
     );
 
+    rules.own_copies = files
+        .keys()
+        .filter(|name| rules::is_compressed(name))
+        .cloned()
+        .collect();
     let of_image = stage.process.env.clone().into_iter();
     (plan.defaults.env).extend(of_image.filter(|(name, _)| rules.variables.contains_key(name)));
     files.insert(rules::FILE.to_owned(), serde_json::to_vec(&rules)?);
@@ -86,7 +93,11 @@ fn read(stage: &Stage, options: &Options, findings: &mut Findings) -> anyhow::Re
             it
         }
     });
-    let sources = Vec::from_iter(sources.chain([site.root.as_str(), SCRIPTS]));
+    let sources = Vec::from_iter(
+        sources
+            .chain(site.folders.iter().map(String::as_str))
+            .chain([SCRIPTS]),
+    );
     for target in start.targets() {
         let overlaps = |it: &&str| {
             path::below(it, &target)

@@ -124,14 +124,22 @@ pub async fn start_again(client: &Client, name: &str) -> anyhow::Result<()> {
         _ => return declare::restart(client, name).await,
     };
 
-    // A forced update would replace the tasks, as `--force-recreate` does.
-    let scaled = |replicas| UpdateService {
-        replicas: Some(replicas),
+    // A forced update would replace the tasks, as `--force-recreate` does. If this command is interrupted, the label
+    // lets `compose start` finish the work.
+    let stop = UpdateService {
+        replicas: Some(0),
+        labels_add: [(STOPPED.to_owned(), replicas.to_string())].into(),
         ..UpdateService::default()
     };
-    client.update_service(name, &scaled(0)).await?;
+    client.update_service(name, &stop).await?;
     wait_until_stopped(client, name).await?;
-    client.update_service(name, &scaled(replicas)).await?;
+
+    let start = UpdateService {
+        replicas: Some(replicas),
+        labels_rm: vec![STOPPED.to_owned()],
+        ..UpdateService::default()
+    };
+    client.update_service(name, &start).await?;
     Ok(())
 }
 

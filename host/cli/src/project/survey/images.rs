@@ -27,9 +27,11 @@ const PROXIES: [&str; 6] = [
     "traefik",
 ];
 /// These have only containers under the names above. Another registry can have a component with such a name.
-const PUBLIC_REGISTRIES: [&str; 4] = [
+const PUBLIC_REGISTRIES: [&str; 6] = [
     "docker.io/",
+    "docker.dragonflydb.io/",
     "docker.elastic.co/",
+    "ghcr.io/valkey-io/",
     "public.ecr.aws/",
     "quay.io/",
 ];

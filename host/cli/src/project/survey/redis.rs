@@ -5,7 +5,8 @@ use std::path::Path;
 
 use minicloud_build::Findings;
 use minicloud_compose::{
-    Flavour, MountSource, ProgramKeys, ProjectVolume, Service, Source, VolumeMount, split_words,
+    Flavour, Loaded, MountSource, ProgramKeys, ProjectVolume, Service, Source, VolumeMount,
+    split_words,
 };
 use minicloud_keys::{SKIP_VARIABLE, Table};
 use minicloud_node_base::text_file;
@@ -16,6 +17,14 @@ const SETTINGS: Table = Table::new(
     include_str!("../../../../../guests/redis/src/redis.keys"),
 );
 const VARIABLES: Table = Table::new("redis", include_str!("redis_images.keys"));
+/// The server refuses some values of these.
+const LIMITED: [&str; 5] = [
+    "bind",
+    "cluster-enabled",
+    "dir",
+    "notify-keyspace-events",
+    "protected-mode",
+];
 const DATA: &str = "/data";
 /// Redis Stack reads this file if it exists.
 const STACK_FILE: &str = "/redis-stack.conf";
@@ -61,11 +70,19 @@ pub fn replace(service: &mut Service, keys: &ProgramKeys, findings: &mut Finding
 }
 
 /// Docker's images have a volume for their data. In a stack, each task would get a new one.
-pub fn keep_data(service: &mut Service, project: &str, flavour: Flavour) -> Option<ProjectVolume> {
-    let has_data = service
+pub fn keep_data(
+    service: &mut Service,
+    loaded: &Loaded,
+    project: &str,
+    flavour: Flavour,
+) -> Option<ProjectVolume> {
+    let temporary = service.change(loaded).settings.tmpfs_add;
+    let mut targets = service
         .mounts
         .iter()
-        .any(|mount| mount.target.trim_end_matches('/') == DATA);
+        .map(|mount| &mount.target)
+        .chain(temporary.keys());
+    let has_data = targets.any(|target| target.trim_end_matches('/') == DATA);
     let saves_nothing = service.args.windows(2).any(|pair| pair == ["--save", ""])
         && !service
             .args
@@ -121,9 +138,13 @@ impl Replacement<'_> {
 
     fn read_variables(&mut self, image: &str) {
         let env = self.service.env.iter();
-        let env = BTreeMap::from_iter(
-            env.map(|(name, value)| (name.replacen("VALKEY_", "REDIS_", 1), value.clone())),
-        );
+        let env = BTreeMap::from_iter(env.map(|(name, value)| {
+            (
+                name.replacen("VALKEY_", "REDIS_", 1)
+                    .replacen("KEYDB_", "REDIS_", 1),
+                value.clone(),
+            )
+        }));
         let is_bitnami = image.contains("bitnami");
         let is_read = |name: &str| match name {
             _ if is_bitnami => name.starts_with("REDIS_"),
@@ -229,10 +250,19 @@ impl Replacement<'_> {
                     .findings
                     .obstacle(format!("cannot read {}: {error}", file.display())),
             }
+        } else if let Some(file) = self.file() {
+            self.findings.unchecked.push(format!(
+                "the settings in {file}, which the Redis server checks when it starts"
+            ));
         }
         for (at, name) in names {
-            if let Err(obstacle) = SETTINGS.check(&name.to_lowercase()) {
+            let name = name.to_lowercase();
+            if let Err(obstacle) = SETTINGS.check(&name) {
                 self.findings.refuse(&at, &obstacle, self.skip);
+            } else if LIMITED.contains(&name.as_str()) {
+                self.findings.unchecked.push(format!(
+                    "the value of '{name}', which the Redis server checks when it starts"
+                ));
             }
         }
     }
