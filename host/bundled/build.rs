@@ -74,6 +74,8 @@ fn build() -> Result<(), String> {
         "guests/.cargo/config.toml",
         "host/keys",
         "host/shell",
+        "adapters/javascript/node/node.keys",
+        "adapters/javascript/node/pm2.keys",
         "adapters/python/wit/trust.wit",
         "adapters/ruby/interpreter.wit",
         "wit",

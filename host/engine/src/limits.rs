@@ -244,6 +244,12 @@ pub const PREPARATION_TIME_MAX: Duration = Duration::from_secs(600);
 pub const PROGRAM_READY_DELAY: Duration = Duration::from_secs(20);
 /// The maximum number of programs that a task has started and not yet waited for.
 pub const PROGRAMS_PER_TASK_MAX: usize = 32;
+/// The pause before `supervisord` starts a program again.
+pub const PROGRAM_RESTART_DELAY: Duration = Duration::from_secs(1);
+/// A program of `supervisord` that ends within this time has ended early.
+pub const PROGRAM_STABLE_TIME: Duration = Duration::from_secs(2);
+/// A task fails if a program of `supervisord` ends early so many times in a row.
+pub const PROGRAM_EARLY_ENDS_MAX: usize = 4;
 /// The maximum number of compiled programs in one image.
 pub const PROGRAMS_PER_IMAGE_MAX: usize = 16;
 /// The maximum size of the output of a program that goes into a pipe or a file.

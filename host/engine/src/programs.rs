@@ -2,6 +2,8 @@
 //! interpreter, or of a compiled command. See `host/decisions/0051-an-image-with-programs-has-a-shell.md`.
 //!
 //! A service is ready when one of its programs serves or says so. Until then, an update keeps the old task.
+mod restarts;
+
 use std::collections::BTreeMap;
 use std::pin::pin;
 use std::sync::{Arc, OnceLock};
@@ -111,7 +113,8 @@ impl Programs {
         // In a set, the shell is not polled whenever a server has a request.
         let mut shell = FuturesUnordered::from_iter([self.context.scheduler.run(turn, shell)]);
 
-        let mut running = FuturesUnordered::<BoxFuture<'static, (u32, Outcome)>>::new();
+        let mut running =
+            FuturesUnordered::<BoxFuture<'static, (u32, Result<Outcome, Exit>)>>::new();
         let (mut slots, mut count) = (BTreeMap::new(), 0u32);
         let (mut draining, lifecycle) = (self.draining.clone(), &self.context.lifecycle);
         let (mut ready_timer, mut has_timer) = (pin!(sleep(PREPARATION_TIME_MAX)), true);
@@ -120,7 +123,11 @@ impl Programs {
                 biased;
                 _ = draining.wait_for(|it| *it).map(drop), if running.is_empty() => return Exit::Stopped,
                 Some(exit) = shell.next() => return exit,
-                Some((number, outcome)) = running.next() => {
+                Some((number, ended)) = running.next() => {
+                    let outcome = match ended {
+                        Ok(outcome) => outcome,
+                        Err(failure) => return failure,
+                    };
                     if running.is_empty() && !lifecycle.is_stopping() {
                         lifecycle.forget_listener();
                     }
@@ -137,7 +144,7 @@ impl Programs {
                         }
                         count = count.wrapping_add(1);
                         slots.insert(count, Slot::Running(None));
-                        running.push(self.clone().program(program).map(move |it| (count, it)).boxed());
+                        running.push(self.clone().restarting(program).map(move |it| (count, it)).boxed());
                         answer.send(count).ok();
                     }
                     Order::Start(..) => {}

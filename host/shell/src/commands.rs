@@ -7,6 +7,7 @@ mod launchers;
 mod node;
 mod nodemon;
 mod npm;
+mod pm2;
 mod search;
 mod sed;
 mod supervisor;
@@ -18,6 +19,7 @@ mod waits;
 use crate::Refusal;
 use crate::run::{Place, Ran, Shell};
 pub use test::extended_test;
+pub use text::is_utc;
 pub use users::{manages_users, user_id};
 
 pub use node::program_of_package;
@@ -33,7 +35,13 @@ struct Options<'a> {
 
 /// Returns `None` if the shell has no such command.
 pub fn run(shell: &mut Shell<'_>, name: &str, args: &[String], place: Place) -> Option<Ran> {
-    let finders = [npm::find, node::find, nodemon::find, env_files::find];
+    let finders = [
+        npm::find,
+        node::find,
+        nodemon::find,
+        pm2::find,
+        env_files::find,
+    ];
     let of_package = || finders.iter().find_map(|find| find(name));
     let of_package = shell.system.package().and_then(|_| of_package());
     let ran = of_package.or_else(|| find(name))?(shell, args, place);

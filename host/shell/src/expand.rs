@@ -4,7 +4,7 @@ use regex_lite::{NoExpand, Regex};
 use crate::limits::EXPANSION_BYTES_MAX;
 use crate::pattern::Field;
 use crate::run::{Flow, Shell};
-use crate::syntax::{Part, Piece, Word, plain};
+use crate::syntax::{Part, Piece, Word, is_name, plain};
 use crate::{arithmetic, path};
 
 const BLANKS: &str = " \t\n";
@@ -33,7 +33,7 @@ impl Shell<'_> {
         for word in words {
             let is_assignment = matches!(word.first(), Some(Part { piece: Piece::Text(text), .. }) if text.contains('='));
             if is_declaration && is_assignment {
-                texts.push(self.text(word)?);
+                texts.push(self.declared(word)?);
                 continue;
             }
 
@@ -79,22 +79,33 @@ impl Shell<'_> {
                     fields.add(&text[usize::from(is_home)..], *is_quoted);
                     continue;
                 }
+                Piece::Parameter(name, _) if self.lacks_special(name) => {
+                    let problem =
+                        format!("the shell of a task lacks ${name} of Bash: change the script");
+                    return Err(self.give_up(problem));
+                }
                 Piece::Parameter(name, operation) if let Some(words) = self.words_of(name) => {
                     self.add_list(name, &words, operation.as_ref(), *is_quoted, fields)?;
-                    self.check_size(fields)?;
+                    self.check_size(fields.size)?;
                     continue;
                 }
                 Piece::Parameter(name, None)
                     if !is_quoted && let Some(words) = self.words_of(&name.replace('*', "@")) =>
                 {
                     fields.add_arguments(&words, false);
-                    self.check_size(fields)?;
+                    self.check_size(fields.size)?;
                     continue;
                 }
                 Piece::Length(name) if let Some(words) = self.words_of(&name.replace('*', "@")) => {
                     words.len().to_string()
                 }
                 Piece::Parameter(name, None) => self.required(name)?,
+                Piece::Parameter(name, Some((operator, operand)))
+                    if self.yields_operand(name, operator) =>
+                {
+                    self.add_operand(operand, *is_quoted, fields)?;
+                    continue;
+                }
                 Piece::Parameter(name, Some((operator, operand))) => {
                     self.operation(name, operator, operand)?
                 }
@@ -104,7 +115,42 @@ impl Shell<'_> {
             };
 
             fields.add_value(&value, *is_quoted);
-            self.check_size(fields)?;
+            self.check_size(fields.size)?;
+        }
+        Ok(())
+    }
+
+    /// Whether `${NAME-WORD}` or `${NAME+WORD}` stands for its word.
+    fn yields_operand(&self, name: &str, operator: &str) -> bool {
+        let is_set = |value: String| !(operator.starts_with(':') && value.is_empty());
+        let wanted = match self.parameter(name).is_some_and(is_set) {
+            true => "+",
+            false => "-",
+        };
+        operator.trim_start_matches(':') == wanted
+    }
+
+    /// Adds the word of an operator. Its own quotes count, and the rest is split like a value.
+    fn add_operand(
+        &mut self,
+        operand: &[Part],
+        is_quoted: bool,
+        fields: &mut Fields,
+    ) -> Result<(), Flow> {
+        if is_quoted {
+            fields.add("", true);
+        }
+        for (index, part) in operand.iter().enumerate() {
+            let word = std::slice::from_ref(part);
+            match &part.piece {
+                _ if part.is_quoted => self.add_word(word, fields)?,
+                Piece::Text(text) if is_quoted || index > 0 || !text.starts_with('~') => {
+                    fields.add_value(text, is_quoted);
+                }
+                _ if is_quoted => fields.add(&self.text(word)?, true),
+                _ => self.add_word(word, fields)?,
+            }
+            self.check_size(fields.size)?;
         }
         Ok(())
     }
@@ -132,18 +178,15 @@ impl Shell<'_> {
             }
             ("-" | ":-" | "?" | ":?", true) => fields.add_arguments(words, is_quoted),
             ("+" | ":+", false) => {}
-            ("+" | ":+", true) if operand.iter().all(|part| part.is_quoted) => {
-                self.add_word(operand, fields)?
-            }
-            ("-" | ":-" | "+" | ":+", _) => fields.add_value(&self.text(operand)?, is_quoted),
+            ("-" | ":-" | "+" | ":+", _) => self.add_operand(operand, is_quoted, fields)?,
             ("?" | ":?", false) => drop(self.fail(name, "parameter not set or empty")?),
             _ => return Err(self.give_up(format!("cannot expand ${{{name}{operator}…}}"))),
         }
         Ok(())
     }
 
-    fn check_size(&mut self, fields: &Fields) -> Result<(), Flow> {
-        if fields.size > EXPANSION_BYTES_MAX {
+    pub(crate) fn check_size(&mut self, bytes: usize) -> Result<(), Flow> {
+        if bytes > EXPANSION_BYTES_MAX {
             let limit = EXPANSION_BYTES_MAX >> 20;
             return Err(self.give_up(format!("a command is longer than {limit} MiB")));
         }
@@ -159,6 +202,10 @@ impl Shell<'_> {
             "$" => Some("1".to_owned()),
             "!" => self.jobs.last().map(u32::to_string),
             "0" => Some(state.name.clone()),
+            _ if let Some(pointer) = name.strip_prefix('!') => {
+                let target = self.parameter(pointer)?;
+                self.parameter(Some(&target).filter(|it| !it.starts_with('!'))?)
+            }
             _ if let Some(value) = self.special(name) => Some(value),
             _ if let Some((name, index)) = name.trim_end_matches(']').split_once('[') => {
                 self.element(name, index)
@@ -193,9 +240,8 @@ impl Shell<'_> {
         let set = self.parameter(name).filter(is_set);
         match (operator.trim_start_matches(':'), set) {
             ("-" | "=" | "?", Some(value)) => Ok(value),
-            ("-", None) | ("+", Some(_)) => self.text(operand),
             ("+", None) => Ok(String::new()),
-            ("=", None) => {
+            ("=", None) if is_name(name) => {
                 let value = self.text(operand)?;
                 self.set(name, value.clone());
                 Ok(value)
@@ -204,6 +250,7 @@ impl Shell<'_> {
                 "" => self.fail(name, "parameter not set or empty"),
                 message => self.fail(name, message),
             },
+            ("=", None) => Err(self.give_up(format!("cannot assign to ${{{name}}}"))),
             _ => {
                 let (value, operand) = (self.required(name)?, self.field(operand)?);
                 let changed = Some(&value)

@@ -5,6 +5,7 @@
 //! `host/decisions/0051-an-image-with-programs-has-a-shell.md`.
 mod arithmetic;
 mod arrays;
+mod assignments;
 mod braces;
 mod commands;
 mod escapes;
@@ -24,7 +25,8 @@ mod system;
 #[cfg(test)]
 mod tests;
 
+pub use commands::is_utc;
 pub use package::Package;
 pub use process::Process;
-pub use run::Shell;
+pub use run::{ALPINE_FILE, Shell};
 pub use system::{FileKind, Outcome, Program, Refusal, System, Target, Write};

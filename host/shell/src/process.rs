@@ -1,6 +1,8 @@
 //! How the tasks of an image start. The build writes this into the image, and the shell of that image reads it.
 use std::collections::{BTreeMap, BTreeSet};
 
+use minicloud_keys::SKIP_VARIABLE;
+
 use crate::Package;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -43,6 +45,18 @@ impl Process {
             _ => args.to_vec(),
         };
         [entrypoint.unwrap_or(&self.entrypoint), &command].concat()
+    }
+
+    /// Tells the shell and the programs which settings of other tools the user does without.
+    pub fn accept(&mut self, skip: &[String]) {
+        let keys = Vec::from_iter(
+            skip.iter()
+                .map(String::as_str)
+                .filter(|it| it.contains(':')),
+        );
+        if !keys.is_empty() {
+            self.env.insert(SKIP_VARIABLE.to_owned(), keys.join(","));
+        }
     }
 
     pub fn shell_form(line: &str) -> Vec<String> {

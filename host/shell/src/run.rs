@@ -8,11 +8,15 @@ use std::io;
 use std::rc::Rc;
 use std::time::Duration;
 
+use minicloud_keys::{Obstacle, SKIP_VARIABLE};
+
 use crate::limits::NESTING_MAX;
 use crate::syntax::{Chain, Command, Condition, Kind, List, Pipeline};
 use crate::{FileKind, Refusal, System, parse, path};
 use streams::Streams;
 
+/// In an image with this file, `sh` behaves like that of BusyBox, and otherwise like dash.
+pub const ALPINE_FILE: &str = "/etc/alpine-release";
 const PATH_DEFAULT: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 /// The exit code after a refusal, as for a program that is not found.
 const REFUSED: u8 = 127;
@@ -23,6 +27,8 @@ pub struct Shell<'a> {
     pub(crate) streams: Streams,
     /// The programs in the background.
     pub(crate) jobs: Vec<u32>,
+    /// When each `sleep` in the background ends, by its number in `jobs`.
+    pub(crate) sleeps: BTreeMap<u32, Duration>,
     /// The old values of the local variables of each function that runs.
     pub(crate) frames: Vec<Vec<(String, Option<String>)>>,
     /// Whether a failure is an answer, so that `set -e` does not apply.
@@ -109,6 +115,7 @@ impl<'a> Shell<'a> {
             state,
             streams: Streams::default(),
             jobs: Vec::new(),
+            sleeps: BTreeMap::new(),
             frames: Vec::new(),
             is_tested: false,
             keeps_streams: false,
@@ -157,6 +164,20 @@ impl<'a> Shell<'a> {
 
     pub(crate) fn refuse(&mut self, refusal: Refusal) -> Ran {
         self.system.refuse(refusal).then_some(0).ok_or(Flow::Abort)
+    }
+
+    /// Refuses a setting of another tool, unless the user has accepted that it is left out.
+    pub(crate) fn refuse_setting(&mut self, obstacle: &Obstacle) -> Ran {
+        let skip = self.variable(SKIP_VARIABLE).unwrap_or_default();
+        match obstacle.is_skipped(skip.split(',')) {
+            true => Ok(0),
+            false => self.refuse(Refusal::Script(obstacle.to_string())),
+        }
+    }
+
+    /// Whether the script runs in the `sh` of Alpine.
+    pub(crate) fn is_busybox(&self) -> bool {
+        !self.state.is_bash && self.system.kind(ALPINE_FILE).is_some()
     }
 
     /// Refuses something after which the script cannot continue.

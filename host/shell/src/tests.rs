@@ -1,6 +1,8 @@
 //! Runs scripts on files in memory.
 mod bash;
+mod dash;
 mod package;
+mod settings;
 
 use std::collections::BTreeMap;
 use std::io;
@@ -292,6 +294,9 @@ fn what_is_not_implemented_ends_the_script() {
         ("psql -f schema.sql", "does not support"),
         ("a[1]=2", "array"),
         ("a=(1); unset 'a[0]'", "does not support"),
+        ("true | false; echo ${PIPESTATUS[0]}", "lacks $PIPESTATUS"),
+        ("f() { echo $FUNCNAME; }; f", "lacks $FUNCNAME"),
+        ("TZ=Asia/Tokyo date +%F", "does not support TZ"),
         ("tail -f log", "does not support"),
         ("exec 3>f", "descriptor 3"),
         ("echo 'a", "not closed"),

@@ -14,6 +14,8 @@ const OPTIONS: [(&str, char); 7] = [
     ("pipefail", 'p'),
     ("xtrace", 'x'),
 ];
+/// A container has these files, so their absence must not end a script.
+const OF_BASE_IMAGE: [&str; 4] = ["/etc/profile", "/etc/os-release", "/.profile", "/.bashrc"];
 
 pub fn find(name: &str) -> Option<Utility> {
     Some(match name {
@@ -183,9 +185,13 @@ fn source(shell: &mut Shell<'_>, args: &[String], place: Place) -> Option<Ran> {
     let content = match shell.system.read(&shell.path(name)) {
         Ok(content) => content,
         Err(error) => {
-            return Some(Ok(
-                shell.complain(format_args!("cannot read {name}: {error}"))
-            ));
+            let code = shell.complain(format_args!("cannot read {name}: {error}"));
+            let goes_on = shell.state.is_bash || OF_BASE_IMAGE.iter().any(|it| name.ends_with(it));
+            return Some(if goes_on {
+                Ok(code)
+            } else {
+                Err(Flow::Exit(2))
+            });
         }
     };
     let outer = shell.state.source.replace(name.clone());
@@ -221,7 +227,13 @@ fn wait(shell: &mut Shell<'_>, args: &[String], place: Place) -> Option<Ran> {
     let is_wanted = |job: &mut u32| numbers.is_empty() || numbers.contains(job);
     let mut code = 0;
     for job in Vec::from_iter(shell.jobs.extract_if(.., is_wanted)) {
-        code = shell.system.wait(job).code;
+        code = match shell.sleeps.remove(&job) {
+            Some(end) => {
+                shell.system.sleep(end.saturating_sub(shell.system.now()));
+                0
+            }
+            None => shell.system.wait(job).code,
+        };
     }
     Some(Ok(if numbers.is_empty() { 0 } else { code }))
 }

@@ -25,11 +25,27 @@ pub fn find(name: &str) -> Option<Utility> {
         "basename" => {
             |shell, args, _| with_operand(shell, args, |_, it| path::file_name(it).into())
         }
-        "realpath" | "readlink" => {
-            |shell, args, _| with_operand(shell, args, |it, name| it.path(name))
-        }
+        "realpath" => real_path,
+        "readlink" => |shell, args, place| match args {
+            [name] => (!shell.system.is_link(&shell.path(name))).then_some(Ok(1)),
+            _ => real_path(shell, args, place),
+        },
         _ => return None,
     })
+}
+
+/// The shell cannot read the target of a link.
+fn real_path(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
+    let path = shell.path(args.last()?);
+    let mut ends = path
+        .match_indices('/')
+        .map(|(end, _)| end)
+        .skip(1)
+        .chain([path.len()]);
+    if ends.any(|end| shell.system.is_link(&path[..end])) {
+        return None;
+    }
+    with_operand(shell, args, |it, name| it.path(name))
 }
 
 fn with_operand(

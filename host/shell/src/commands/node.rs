@@ -2,38 +2,18 @@
 //!
 //! The build has compiled the modules, so a compiler has nothing left to do. In an image with sources, the options that
 //! the interpreter implements come before the module, each with its value.
+use minicloud_keys::Table;
+
+use super::filters::words;
 use super::{Utility, launchers};
 use crate::run::{Place, Ran, Shell};
 use crate::{FileKind, Refusal, path};
 
-/// The beginnings of the options that only concern the engine, a debugger or restarts.
-const IGNORED: [&str; 24] = [
-    "--allow-",
-    "--clear-screen",
-    "--disable-warning",
-    "--dns-result-order",
-    "--enable-source-maps",
-    "--esm",
-    "--exit-child",
-    "--experimental-",
-    "--files",
-    "--hot",
-    "--inspect",
-    "--legacy-watch",
-    "--max-",
-    "--no-",
-    "--optimize",
-    "--quiet",
-    "--respawn",
-    "--smol",
-    "--trace-",
-    "--transpile-only",
-    "--unhandled-rejections=strict",
-    "--watch",
-    "-A",
-    "-L",
-];
-/// Those that also take a value.
+const KEYS: Table = Table::new(
+    "node",
+    include_str!("../../../../adapters/javascript/node/node.keys"),
+);
+/// The options that only concern restarts or a compiler, and take a value.
 pub const IGNORED_WITH_VALUE: [&str; 9] = [
     "--watch-path",
     "--delay",
@@ -62,14 +42,6 @@ pub fn find(name: &str) -> Option<Utility> {
         "node" | "nodejs" | "ts-node" | "ts-node-dev" | "tsnd" | "vite-node" => run,
         "tsx" => |shell, args, place| run(shell, without(args, "watch"), place),
         "deno" => |shell, args, place| run(shell, without(without(args, "run"), "serve"), place),
-        "pm2-runtime" => |shell, args, place| pm2(shell, without(args, "start"), place),
-        "pm2" => |shell, args, place| {
-            let (staying, others): (Vec<_>, Vec<_>) =
-                args.iter().cloned().partition(|it| it == "--no-daemon");
-            let args = others.strip_prefix(&["start".to_owned()])?;
-            staying.first()?;
-            pm2(shell, args, place)
-        },
         "vite" | "wrangler" => development_server,
         "cross-env" => launchers::env,
         _ if COMPILERS.contains(&name) => |shell, _, place| {
@@ -82,8 +54,21 @@ pub fn find(name: &str) -> Option<Utility> {
     })
 }
 
-pub fn run(shell: &mut Shell<'_>, mut args: &[String], place: Place) -> Option<Ran> {
-    let (has_sources, mut passed) = (has_sources(shell), Vec::new());
+pub fn run(shell: &mut Shell<'_>, args: &[String], place: Place) -> Option<Ran> {
+    run_with(shell, Vec::new(), args, place)
+}
+
+/// `passed` has options for the interpreter.
+pub fn run_with(
+    shell: &mut Shell<'_>,
+    mut passed: Vec<String>,
+    args: &[String],
+    place: Place,
+) -> Option<Ran> {
+    let inherited = shell.state.env().remove("NODE_OPTIONS").unwrap_or_default();
+    let args = [&words(&inherited)?, args].concat();
+    let (has_sources, mut args) = (has_sources(shell), &args[..]);
+
     while let [option, rest @ ..] = args
         && option.starts_with('-')
     {
@@ -94,9 +79,13 @@ pub fn run(shell: &mut Shell<'_>, mut args: &[String], place: Place) -> Option<R
 
         match name {
             "--" => break,
-            "--eval" | "-e" if has_sources => {
-                passed.extend(["--eval", value()?].map(str::to_owned));
+            "--eval" | "-e" => {
+                passed.extend(has_sources.then_some(["--eval", value()?].map(str::to_owned))?);
                 return Some(shell.start("node", &[&passed, args].concat(), place));
+            }
+            "--max-http-header-size" => {
+                let bytes = value().filter(|it| it.parse::<u32>().is_ok())?;
+                passed.extend(has_sources.then_some([name, bytes].map(str::to_owned))?);
             }
             "--env-file" | "--env-file-if-exists" => {
                 let file = value()?;
@@ -118,8 +107,17 @@ pub fn run(shell: &mut Shell<'_>, mut args: &[String], place: Place) -> Option<R
                     return None;
                 }
             }
+            "--unhandled-rejections" => value()
+                .filter(|it| matches!(*it, "strict" | "throw"))
+                .map(drop)?,
             _ if IGNORED_WITH_VALUE.contains(&name) => drop(value()?),
-            _ => drop(IGNORED.iter().find(|known| option.starts_with(*known))?),
+            _ => {
+                if let Err(obstacle) = KEYS.check(&name.replace('_', "-"))
+                    && let Err(flow) = shell.refuse_setting(&obstacle)
+                {
+                    return Some(Err(flow));
+                }
+            }
         }
     }
 
@@ -129,6 +127,14 @@ pub fn run(shell: &mut Shell<'_>, mut args: &[String], place: Place) -> Option<R
         return Some(shell.start("node", &[&passed, rest].concat(), place));
     }
     Some(start(shell, file, rest, place))
+}
+
+/// Runs a module that no command line of `node` names. `NODE_OPTIONS` applies to it too.
+fn run_module(shell: &mut Shell<'_>, module: String, rest: &[String], place: Place) -> Ran {
+    run(shell, &[&[module], rest].concat(), place).unwrap_or_else(|| {
+        let problem = "NODE_OPTIONS has an option that is not supported: remove it";
+        shell.refuse(Refusal::Script(problem.to_owned()))
+    })
 }
 
 /// Returns `None` if no package of an image with sources has this program.
@@ -148,7 +154,7 @@ pub fn program_of_package(
             return Some(shell.refuse(Refusal::Script(problem)));
         }
         if let Some(module) = package.modules.get(&command).cloned() {
-            return Some(shell.start("node", &[&[module], rest].concat(), place));
+            return Some(run_module(shell, module, rest, place));
         }
     }
     None
@@ -196,32 +202,12 @@ pub fn start(shell: &mut Shell<'_>, file: &str, rest: &[String], place: Place) -
 
 pub fn start_main(shell: &mut Shell<'_>, rest: &[String], place: Place) -> Ran {
     let main = shell.system.package().map(|package| package.main.clone());
-    match has_sources(shell) {
-        true => shell.start("node", &[main.as_slice(), rest].concat(), place),
-        false => start(shell, &main.unwrap_or_default(), rest, place),
-    }
+    run_module(shell, main.unwrap_or_default(), rest, place)
 }
 
 /// A step before the program has no effect. As the whole command, it would seem to have done its work.
 pub fn done_by_build(place: Place) -> Option<Ran> {
     (place != Place::Last).then_some(Ok(0))
-}
-
-/// A file of settings describes the program, and the interpreter reads it.
-fn pm2(shell: &mut Shell<'_>, args: &[String], place: Place) -> Option<Ran> {
-    let (file, rest) = args.split_first()?;
-    if !file.contains("config") && !file.ends_with(".json") {
-        return run(shell, args, place);
-    }
-
-    let environment = match rest {
-        _ if !has_sources(shell) => return None,
-        [] => "env".to_owned(),
-        [option, name] if option == "--env" => format!("env_{name}"),
-        _ => return None,
-    };
-    let args = ["--pm2".to_owned(), environment, shell.path(file)];
-    Some(shell.start("node", &args, place))
 }
 
 fn development_server(shell: &mut Shell<'_>, args: &[String], place: Place) -> Option<Ran> {
@@ -244,7 +230,7 @@ pub fn skip_env_file(shell: &mut Shell<'_>, name: &str) -> Option<()> {
     })
 }
 
-fn without<'a>(args: &'a [String], word: &str) -> &'a [String] {
+pub fn without<'a>(args: &'a [String], word: &str) -> &'a [String] {
     match args {
         [first, rest @ ..] if first == word => rest,
         _ => args,

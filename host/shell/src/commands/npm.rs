@@ -1,12 +1,17 @@
 //! `npm`, `pnpm`, `yarn` and `bun` in a JavaScript project. They run its scripts; the build has installed its packages.
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+
 use super::{Utility, node};
-use crate::Refusal;
 use crate::run::{Place, Ran, Shell, State};
+use crate::{FileKind, Refusal, path};
 
 /// The options that only concern the output of the tool, or its questions.
 const QUIET: [&str; 6] = ["--silent", "-s", "--quiet", "--yes", "-y", "--no-install"];
 /// What the build of an image has done.
 const INSTALLING: [&str; 3] = ["install", "ci", "i"];
+const MANIFEST: &str = "package.json";
 const BUILD_SCRIPT: &str = "build";
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -30,6 +35,11 @@ pub fn find(name: &str) -> Option<Utility> {
 }
 
 fn manager(shell: &mut Shell<'_>, tool: Tool, args: &[String], place: Place) -> Option<Ran> {
+    if let Some((folder, Err(problem))) = inner_manifest(shell) {
+        let problem = format!("cannot read {folder}/package.json: {problem}");
+        return Some(shell.refuse(Refusal::Script(problem)));
+    }
+
     let Some((command, rest)) = without_quiet(args).split_first() else {
         return node::done_by_build(place);
     };
@@ -56,7 +66,9 @@ fn manager(shell: &mut Shell<'_>, tool: Tool, args: &[String], place: Place) -> 
     match script(shell, name) {
         Some(text) if name == BUILD_SCRIPT => skip_build(shell, &text, place),
         Some(_) => Some(with_hooks(shell, name, rest, place)),
-        None if name == "start" => Some(node::start_main(shell, rest, place)),
+        None if name == "start" && inner_manifest(shell).is_none() => {
+            Some(node::start_main(shell, rest, place))
+        }
         None if tool == Tool::Bun => node::run(shell, named, place),
         None if name.starts_with('-') => None,
         None if tool == Tool::Other => Some(shell.execute(named, place)),
@@ -128,8 +140,23 @@ fn with_hooks(shell: &mut Shell<'_>, name: &str, args: &[String], place: Place) 
 
         let mut env = shell.state.env();
         env.insert("npm_lifecycle_event".to_owned(), name.to_owned());
-        let folder = shell.system.package().map(|package| package.folder.clone());
-        let mut state = State::of_process(env, &folder.unwrap_or_default());
+        env.insert("INIT_CWD".to_owned(), shell.state.folder.clone());
+        let (folder, manifest) = inner_manifest(shell).unwrap_or_else(|| {
+            let folder = shell.system.package().map_or("/", |it| &it.folder);
+            (folder.to_owned(), manifest_in(shell, folder))
+        });
+        if let Ok(manifest) = manifest {
+            env.retain(|name, _| !name.starts_with("npm_package_"));
+            for key in ["name", "version", "config", "engines"] {
+                add_variables(format!("npm_package_{key}"), &manifest[key], &mut env);
+            }
+            env.insert(
+                "npm_package_json".to_owned(),
+                path::resolve(&folder, MANIFEST),
+            );
+        }
+
+        let mut state = State::of_process(env, &folder);
         (state.name, state.arguments) = (format!("the script '{name}'"), args.to_vec());
         match shell.run_script(&text, state, place)? {
             0 => {}
@@ -140,7 +167,61 @@ fn with_hooks(shell: &mut Shell<'_>, name: &str, args: &[String], place: Place) 
 }
 
 fn script(shell: &Shell<'_>, name: &str) -> Option<String> {
-    shell.system.package()?.scripts.get(name).cloned()
+    let Some((folder, manifest)) = inner_manifest(shell) else {
+        return shell.system.package()?.scripts.get(name).cloned();
+    };
+    let has_server = || {
+        shell
+            .system
+            .kind(&path::resolve(&folder, "server.js"))
+            .is_some()
+    };
+    let usual = (name == "start" && has_server()).then_some("node server.js");
+    manifest.ok()?["scripts"][name]
+        .as_str()
+        .or(usual)
+        .map(str::to_owned)
+}
+
+/// Returns the nearest `package.json` with its folder, unless that is the one which the build has read.
+fn inner_manifest(shell: &Shell<'_>) -> Option<(String, Result<Value, String>)> {
+    let package = shell.system.package()?;
+    let mut folder = shell.state.folder.as_str();
+    while folder != package.folder {
+        if shell.system.kind(&path::resolve(folder, MANIFEST)) == Some(FileKind::File) {
+            return package
+                .has_sources
+                .then(|| (folder.to_owned(), manifest_in(shell, folder)));
+        }
+        folder = (folder.len() > 1).then(|| path::parent(folder))?;
+    }
+    None
+}
+
+fn manifest_in(shell: &Shell<'_>, folder: &str) -> Result<Value, String> {
+    let content = shell.system.read(&path::resolve(folder, MANIFEST));
+    let content = content.map_err(|error| error.to_string())?;
+    let text = String::from_utf8_lossy(&content);
+    serde_json::from_str(text.trim_start_matches('\u{feff}')).map_err(|error| error.to_string())
+}
+
+fn add_variables(name: String, value: &Value, env: &mut BTreeMap<String, String>) {
+    match value {
+        Value::Null => {}
+        Value::Object(members) => {
+            for (key, value) in members {
+                add_variables(format!("{name}_{key}"), value, env);
+            }
+        }
+        Value::Array(items) => {
+            for (index, value) in items.iter().enumerate() {
+                add_variables(format!("{name}_{index}"), value, env);
+            }
+        }
+        Value::Bool(false) => drop(env.insert(name, String::new())),
+        Value::String(text) => drop(env.insert(name, text.clone())),
+        other => drop(env.insert(name, other.to_string())),
+    }
 }
 
 fn without_quiet(args: &[String]) -> &[String] {

@@ -1,5 +1,7 @@
-//! `supervisord`, as far as it starts the programs of its file in the background. Nothing restarts them.
+//! `supervisord`, as far as it starts the programs of its file in the background. The engine restarts them.
 use std::collections::BTreeMap;
+
+use minicloud_keys::{Obstacle, Table};
 
 use super::filters::words;
 use super::text::input;
@@ -12,17 +14,10 @@ const FILES: [&str; 3] = [
     "/etc/supervisord.conf",
     "/etc/supervisor/supervisord.conf",
 ];
-/// These sections only serve `supervisorctl`.
-const IGNORED: [&str; 5] = [
-    "group",
-    "inet_http_server",
-    "rpcinterface",
-    "supervisorctl",
-    "unix_http_server",
-];
+const KEYS: Table = Table::new("supervisord", include_str!("supervisord.keys"));
+/// The engine starts a program with this variable again, unless it ends with one of the listed exit codes.
+const RESTART_VARIABLE: &str = "MINICLOUD_RESTART_UNLESS";
 const PRIORITY_DEFAULT: i32 = 999;
-const NOTE: &str = "supervisord starts its programs once, and their output goes to this log: \
-    to have one restarted, run it as a service of its own";
 
 type Section = BTreeMap<String, String>;
 
@@ -43,16 +38,21 @@ fn supervise(shell: &mut Shell<'_>, args: &[String], place: Place) -> Option<Ran
     let Ok(content) = input(shell, "supervisord", &[file]) else {
         return Some(Ok(2));
     };
-    let sections = sections(str::from_utf8(&content).ok()?)?;
+    let sections = sections(&String::from_utf8_lossy(&content))?;
     let common = sections.get("supervisord")?;
+
+    for obstacle in obstacles(&sections) {
+        if let Err(flow) = shell.refuse_setting(&obstacle) {
+            return Some(Err(flow));
+        }
+    }
 
     let mut jobs = Vec::new();
     for (title, section) in &sections {
         match title.split_once(':').unwrap_or((title, "")) {
             ("program", _) if flag(section, "autostart") == Some(false) => {}
             ("program", name) => jobs.push(Job::of(shell, file, name, [common, section])?),
-            (kind, _) if kind == "supervisord" || IGNORED.contains(&kind) => {}
-            _ => return None,
+            _ => {}
         }
     }
     jobs.sort_by_key(|job| job.priority);
@@ -65,8 +65,44 @@ fn supervise(shell: &mut Shell<'_>, args: &[String], place: Place) -> Option<Ran
     }))
 }
 
+fn obstacles(sections: &BTreeMap<String, Section>) -> Vec<Obstacle> {
+    let mut obstacles = Vec::new();
+    for (title, section) in sections {
+        let kind = title.split(':').next().unwrap_or(title);
+        obstacles.extend(KEYS.check(kind).err());
+        if !matches!(kind, "supervisord" | "program") || flag(section, "autostart") == Some(false) {
+            continue;
+        }
+
+        for (key, value) in section {
+            let refuse = |remedy| Some(KEYS.refuse(key, &format!("{key}={value}"), remedy));
+            obstacles.extend(match key.as_str() {
+                "numprocs" if value != "1" => refuse("give the program a service with replicas"),
+                "stopsignal" if !value.to_uppercase().ends_with("TERM") => {
+                    refuse("let the program stop at SIGTERM")
+                }
+                _ => KEYS.check(key).err(),
+            });
+        }
+    }
+    obstacles
+}
+
+/// The exit codes after which a program stays ended. Returns `None` if it never starts again.
+fn final_codes(section: &Section) -> Option<String> {
+    let setting = section.get("autorestart");
+    if setting.is_none_or(|it| it.eq_ignore_ascii_case("unexpected")) {
+        return Some(
+            section
+                .get("exitcodes")
+                .map_or("0", String::as_str)
+                .to_owned(),
+        );
+    }
+    flag(section, "autorestart")?.then(String::new)
+}
+
 fn start(shell: &mut Shell<'_>, jobs: Vec<Job>) -> Ran {
-    shell.system.note(NOTE);
     for job in jobs {
         shell.subshell(job.state, |shell| {
             shell.execute(&job.args, Place::Background)
@@ -134,10 +170,6 @@ impl Job {
     /// `sections` are that of `supervisord` and that of the program.
     fn of(shell: &Shell<'_>, file: &str, name: &str, sections: [&Section; 2]) -> Option<Job> {
         let (file, [_, own]) = (shell.path(file), sections);
-        if own.get("numprocs").is_some_and(|count| count != "1") {
-            return None;
-        }
-
         let expand = |text: &str| {
             let mut parts = text.split("%(");
             let mut result = parts.next()?.to_owned();
@@ -162,6 +194,7 @@ impl Job {
                 folder = path::resolve(&folder, &expand(text)?);
             }
         }
+        env.extend(final_codes(own).map(|codes| (RESTART_VARIABLE.to_owned(), codes)));
         Some(Job {
             priority: own
                 .get("priority")

@@ -2,6 +2,7 @@
 use regex_lite::{Captures, Regex, RegexBuilder};
 
 use super::{Options, Utility};
+use crate::Refusal;
 use crate::escapes::{Escapes, unescaped};
 use crate::limits::PIPE_BYTES_MAX;
 use crate::posix::{self, Syntax};
@@ -36,13 +37,13 @@ pub fn find(name: &str) -> Option<Utility> {
     })
 }
 
-/// The `sh` of Debian's images always replaces escapes, and Bash only with `-e`.
+/// The `sh` of Debian's images always replaces escapes, and Bash and BusyBox only with `-e`.
 fn echo(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
     let is_option = |arg: &&String| matches!(arg.as_str(), "-n" | "-e" | "-E" | "-ne" | "-en");
     let (options, words) = args.split_at(args.iter().take_while(is_option).count());
     let (options, mut text) = (options.concat(), words.join(" "));
 
-    if options.contains('e') || !shell.state.is_bash {
+    if options.contains('e') || !(shell.state.is_bash || shell.is_busybox()) {
         if text.contains(r"\c") {
             return None;
         }
@@ -176,9 +177,25 @@ fn seq(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
     Some(shell.print(String::from_iter(range.map(|number| format!("{number}\n")))))
 }
 
-/// The time zone of a task is UTC.
+/// Whether a value of `TZ` means UTC.
+pub fn is_utc(zone: &str) -> bool {
+    let name = zone.trim_start_matches(':').trim_start_matches("Etc/");
+    matches!(
+        name,
+        "" | "UTC" | "UTC0" | "GMT" | "GMT0" | "/etc/localtime"
+    )
+}
+
+/// It knows only UTC.
 fn date(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
-    let format = match Options::parse(args, "u")?.operands[..] {
+    let options = Options::parse(args, "u")?;
+    let zone = shell.state.env().remove("TZ").unwrap_or_default();
+    if !is_utc(&zone) && !options.has("u") && options.operands != ["+%s"] {
+        let problem = format!("the shell's 'date' does not support TZ={zone:.60}: use 'date -u'");
+        return Some(shell.refuse(Refusal::Script(problem)));
+    }
+
+    let format = match options.operands[..] {
         [] => "%F %T UTC",
         [format] => format.strip_prefix('+')?,
         _ => return None,

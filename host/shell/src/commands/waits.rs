@@ -44,13 +44,20 @@ fn sleep(shell: &mut Shell<'_>, args: &[String], place: Place) -> Option<Ran> {
         .find_map(|(unit, factor)| Some((text.strip_suffix(*unit)?, *factor)));
     let (number, factor) = with_unit.unwrap_or((text, 1.0));
     let seconds = number.parse::<f64>().ok()? * factor;
+    let duration = Duration::try_from_secs_f64(seconds.min(1e9)).ok()?;
 
+    if place == Place::Background {
+        // The numbers of programs count up from 1.
+        let lowest = shell.sleeps.keys().next();
+        let number = lowest.map_or(u32::MAX, |it| it.saturating_sub(1));
+        shell.sleeps.insert(number, shell.system.now() + duration);
+        shell.jobs.push(number);
+        return Some(Ok(0));
+    }
     if place == Place::Last {
         shell.system.enter_last_loop();
     }
-    shell
-        .system
-        .sleep(Duration::try_from_secs_f64(seconds.min(1e9)).ok()?);
+    shell.system.sleep(duration);
     Some(Ok(0))
 }
 

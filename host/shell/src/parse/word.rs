@@ -119,8 +119,12 @@ impl Parser<'_> {
 
     fn braced(&mut self, is_quoted: bool) -> Parsed<Piece> {
         let is_length = !self.rest.starts_with("#}") && self.take("#");
+        let is_indirect = !self.rest.starts_with("!}") && self.take("!");
         let name = self.name(usize::MAX).ok_or_else(|| self.unexpected())?;
-        let name = name + &self.index()?;
+        let name = match is_indirect {
+            true => format!("!{name}"),
+            false => name + &self.index()?,
+        };
         if is_length {
             return Ok(Piece::Length(name));
         }

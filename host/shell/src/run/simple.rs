@@ -22,7 +22,7 @@ impl Shell<'_> {
 
         let mut outer = Vec::new();
         for (name, word) in assignments {
-            let value = self.text(word)?;
+            let value = self.assigned(word)?;
             if !args.is_empty() {
                 let was_exported = !self.state.exported.insert(name.clone());
                 outer.push((name, self.variable(name).map(str::to_owned), was_exported));

@@ -41,24 +41,33 @@ const SCRIPTS: &[&str] = &[
     r#"[[ ab =~ ^(a)(x)?b ]] && echo ${BASH_REMATCH[@]}; n=2; [[ $no -eq 0 && n -gt 1 ]] && echo y; set -e; a=$(false; echo b); echo $a"#,
     r#"[[ $RANDOM$RANDOM$RANDOM != $RANDOM$RANDOM$RANDOM && $UID -ge 0 && $UID && $BASH_VERSION ]]; echo $? $((SECONDS < 99)); SECONDS=500; echo $((SECONDS / 100))"#,
     r#"echo 'echo $BASH_SOURCE $0' > s; . ./s; bash s; echo a | sed 's/a/1\n2/; s/1.2/b/'"#,
+    r#"f() { local v="$1" file="$1_FILE"; [ "${!v:-}" ] || export "$v"="$(< "${!file}")"; }; echo s > p; A_FILE=p B=b; f A; f B; n=2; echo $A $B ${!n} ${!#}"#,
 ];
 
 #[test]
 fn scripts_do_what_they_do_in_bash() {
-    for (number, script) in SCRIPTS.iter().enumerate() {
-        let folder = std::env::temp_dir().join(format!("shell-{}-{number}", std::process::id()));
+    compare_with("bash", SCRIPTS);
+}
+
+pub fn compare_with(shell: &str, scripts: &[&str]) {
+    for (number, script) in scripts.iter().enumerate() {
+        let folder = std::env::temp_dir().join(format!("{shell}-{}-{number}", std::process::id()));
         std::fs::create_dir(&folder).unwrap();
-        let mut bash = std::process::Command::new("bash");
+        let mut bash = std::process::Command::new(shell);
         bash.args(["-c", script, "name", "one", "two words"])
             .current_dir(&folder);
         let expected = bash
             .env_clear()
             .env("PATH", "/usr/bin:/bin")
+            .env("HOME", "/root")
             .output()
             .unwrap();
         std::fs::remove_dir_all(folder).unwrap();
 
-        let (code, fake) = run(script);
+        let (code, fake) = run_in(
+            Fake::default(),
+            &[shell, "-c", script, "name", "one", "two words"],
+        );
         assert_eq!(fake.refusals, [""; 0], "{script}");
         assert_eq!(
             fake.output,
