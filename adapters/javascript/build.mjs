@@ -15,6 +15,7 @@ import { parseArgs } from "node:util";
 import { findEntry, runsOnNode } from "./build/entry.mjs";
 import { Failure, NeedsNode, Unsupported } from "./build/failure.mjs";
 import { planImage, writeImage } from "./build/image.mjs";
+import { installDependencies, runInstallScripts } from "./build/install.mjs";
 import { impliedBuild } from "./build/node/implied.mjs";
 import { readProject } from "./build/project.mjs";
 import { buildSite } from "./build/site.mjs";
@@ -54,6 +55,8 @@ function build(folder, work, app) {
       return { site: buildSite(project, work) };
     }
 
+    installDependencies(project, work);
+    runInstallScripts(project, work);
     const image = await planImage(project, entry, work);
     await writeImage(image, work);
     return { package: image.report };
@@ -66,6 +69,7 @@ async function check(folder, work, app) {
     return await withEntry(folder, app, async (project, entry) => {
       if (!entry) return {};
 
+      installDependencies(project, work);
       const image = await planImage(project, entry, work);
       await image.checkPackages();
       return { package: image.report };

@@ -21,9 +21,21 @@ export const SNAPSHOT_BUNDLE = "dependencies";
  * @property {string} [dependencies] The bundle with its packages, unless the snapshot has them.
  * @property {"server" | "either" | "program"} kind Whether it must, may or does not seem to answer requests.
  * @property {boolean} callsServe
- * @property {string} [assets] The folder whose files are served before the application sees a request.
+ * @property {Assets} [assets]
+ * @property {boolean} readsLastMatch Whether its code has `RegExp.$1` or a relative.
  * @property {string[]} unserved The files and folders that only commands need. No client gets them.
  */
+
+/**
+ * A folder whose files are served at `/`.
+ *
+ * @typedef {object} Assets
+ * @property {string} folder
+ * @property {boolean} comeFirst Otherwise, a file only takes the place of a response with the status 404.
+ */
+
+/** Finds the static properties of `RegExp` that describe the last match. Providing them slows all expressions down. */
+export const READS_LAST_MATCH = /\bRegExp(\.(\$[1-9_]|input|lastMatch|lastParen|leftContext|rightContext)|\[["'`]\$)/;
 
 /**
  * The engine gives all evaluated code the same file name. Blank lines move the bundles down to this line, so

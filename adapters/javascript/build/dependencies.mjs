@@ -2,7 +2,7 @@
 
 import { isBuiltin } from "node:module";
 import { join } from "node:path";
-import { WATCHED_PROMISE } from "../layout.mjs";
+import { READS_LAST_MATCH, WATCHED_PROMISE } from "../layout.mjs";
 import { withoutAwait } from "./awaits.mjs";
 import { BUILTINS, canonical } from "./builtins.mjs";
 import { bundle, packageOf } from "./bundler.mjs";
@@ -77,6 +77,7 @@ export async function bundleDependencies(root, imported, head, promises) {
     notices: bundled.notices,
     builtins,
     hasAsyncHooks,
+    readsLastMatch: READS_LAST_MATCH.test(code),
     files: Object.keys(bundled.inputs).map((file) => join(root, file)),
   };
 }

@@ -30,6 +30,7 @@ const OTHER_RUNTIME = /\b(Bun|Deno)\.serve\(/;
 const STARTS_OUTPUT = /^(cross-env )?(\w+=\S+ )*(react-router-serve|node (\.\/)?(dist|build|out|\.output)\b)/;
 const BUILDS_NO_SITE = /^((npx )?prisma generate( && |$))?(tsc\b|$)/;
 const SVELTE_ADAPTER = /^@sveltejs\/adapter-(auto|cloudflare|netlify|vercel)/;
+const RUNS_SCRIPT = /\b(?:npm|pnpm|yarn|bun)(?: +(?:run|run-script|-s|--silent))* +([\w:.-]+)/g;
 const NODE_SERVER = /["']@hono\/node-server["']/;
 
 /**
@@ -50,6 +51,12 @@ export function findEntry(project, chosen) {
     throw new Failure(`the module of the application does not exist: ${named}`);
   }
   if (manifest.minicloud?.site !== undefined) return undefined;
+  if (isFile(join(root, "composer.json"))) {
+    throw new Failure(
+      "this is a project in PHP, which cannot run in a task: to build only its JavaScript, " +
+        'name that in package.json, as in "minicloud": {"site": "dist"} or {"app": "server.js"}',
+    );
+  }
   if (isServerOfNext(project)) throw new NeedsNode();
 
   const mayBeSite = Boolean(manifest.scripts?.build) || isFile(join(root, "index.html"));
@@ -67,7 +74,7 @@ export function findEntry(project, chosen) {
     throw new Failure(`${adapters[0]} builds only for other platforms: use @sveltejs/adapter-node or adapter-static`);
   }
 
-  const startsServer = STARTS_OUTPUT.test(`${manifest.scripts?.start}`);
+  const startsServer = STARTS_OUTPUT.test(startCommand(manifest));
   const isSiteBuilt = manifest.scripts?.build && isFile(join(root, "index.html"));
   const worker = hasFramework ? undefined : findWorker(project, mayBeSite);
   if ((hasServer && !isSiteBuilt) || worker || startsServer || builtServerOf(project))
@@ -127,7 +134,7 @@ function mayBeWorker(text) {
  */
 function findWorker(project, mayBeSite) {
   const { root, manifest } = project;
-  const start = String(manifest.scripts?.start ?? "");
+  const start = startCommand(manifest);
 
   // A script that starts a source beside a build is usually a server for development.
   const isCompiled = BUILDS_NO_SITE.test(String(manifest.scripts?.build)) && !isFile(join(root, "index.html"));
@@ -192,12 +199,29 @@ function listens(root, file) {
 }
 
 /**
+ * The text of the script `start`, with that of each script that it runs, except for the build.
+ *
+ * @param {Project["manifest"]} manifest
+ */
+function startCommand({ scripts = {} }) {
+  const seen = new Set(["build"]);
+  /** @type {(name: string) => string} */
+  const textOf = (name) => {
+    seen.add(name);
+    return String(scripts[name] ?? "").replace(RUNS_SCRIPT, (call, inner) =>
+      Object.hasOwn(scripts, inner) && !seen.has(inner) ? textOf(inner) : call,
+    );
+  };
+  return textOf("start");
+}
+
+/**
  * The files of the project that `npm start` gives to a runtime.
  *
  * @param {Project} project
  */
 function startedFiles({ root, manifest }) {
-  const paths = filesIn(String(manifest.scripts?.start ?? ""))
+  const paths = filesIn(startCommand(manifest))
     .map((word) => (word === "." ? String(manifest.main ?? word) : word))
     .flatMap((word) => [word, `${word}.js`, `${word}/index.js`])
     .map((path) => relative(root, resolve(root, path)));
@@ -211,7 +235,7 @@ function startedFiles({ root, manifest }) {
  */
 function candidates({ root, manifest }) {
   const scripts =
-    `${manifest.scripts?.dev} ${manifest.scripts?.start}`.match(/[\w./-]+\.(m?[jt]s|[jt]sx)(?=\s|$)/g) ?? [];
+    `${manifest.scripts?.dev} ${startCommand(manifest)}`.match(/[\w./-]+\.(m?[jt]s|[jt]sx)(?=\s|$)/g) ?? [];
   const declared = [...scripts, ...pathsIn(manifest.exports), ...pathsIn(manifest.module), ...pathsIn(manifest.main)]
     .map((file) => relative(root, resolve(root, file)))
     .filter((file) => /\.[cm]?[jt]sx?$/.test(file) && !/\.d\.[cm]?ts$|\.config\.|node_modules/.test(file));

@@ -1,26 +1,31 @@
 // Puts an image together from the programs of a project, its snapshot and its files.
 
 import { join } from "node:path";
-import { NOTICES, PROGRAMS, SNAPSHOT_BUNDLE, SUPPORT } from "../layout.mjs";
+import { NOTICES, PROGRAMS, READS_LAST_MATCH, SNAPSHOT_BUNDLE, SUPPORT } from "../layout.mjs";
 import { bundleApplication } from "./application.mjs";
 import { bundleDependencies, promisesOf } from "./dependencies.mjs";
-import { kindOf } from "./entry.mjs";
+import { kindOf, runsOnNode } from "./entry.mjs";
+import { NeedsNode } from "./failure.mjs";
 import { planFiles, writeFiles } from "./files.mjs";
-import { installDependencies } from "./install.mjs";
 import { findPrograms, inImage, pathsOf } from "./modules.mjs";
 import { bundleOthers, filesOf } from "./programs.mjs";
 import { ensureSnapshot } from "./snapshot.mjs";
 
+/** Only the engine for Node.js has other locales than English. */
+const USES_LOCALES = /\bIntl\.\w|\.toLocale(Date|Time)?String\((?!\))/;
+
 /**
+ * The dependencies must be installed.
+ *
  * @param {import("./project.mjs").Project} project
  * @param {string} entry
  * @param {string} work
  */
 export async function planImage(project, entry, work) {
-  installDependencies(project, work);
   const { copies, forCommands, assets } = planFiles(project);
 
   const main = await bundleApplication(project, entry);
+  if (USES_LOCALES.test(main.code) && runsOnNode(join(project.root, entry))) throw new NeedsNode(entry);
   const role = kindOf(join(project.root, entry), "main");
   const paths = findPrograms(project, entry);
   const others = await bundleOthers(project, main, promisesOf(role.kind), paths, work);
@@ -68,8 +73,9 @@ export async function writeImage({ project, programs, builtins, copies, forComma
       callsServe,
       bundle: bundleName(index),
       dependencies: packages?.name,
-      // An application that serves files itself may have put a password in front of them.
-      assets: index === 0 && assets && !application.servesFiles ? inImage(assets) : undefined,
+      // An application that serves files itself decides who gets them.
+      assets: index === 0 && assets && !application.servesFiles ? assetsOf(project, assets) : undefined,
+      readsLastMatch: READS_LAST_MATCH.test(application.code) || (packages ?? snapshot).readsLastMatch,
       unserved: forCommands.map(inImage),
     };
   }
@@ -78,6 +84,18 @@ export async function writeImage({ project, programs, builtins, copies, forComma
   generated[NOTICES] = [...notices, snapshot.notices].join("");
   const inSupport = Object.entries(generated).map(([name, text]) => [`${SUPPORT}/${name}`, text]);
   writeFiles(join(work, "files"), copies, Object.fromEntries(inSupport));
+}
+
+/**
+ * Only Cloudflare serves files before the application has checked who asks.
+ *
+ * @param {import("./project.mjs").Project} project
+ * @param {string} folder
+ */
+function assetsOf({ wrangler }, folder) {
+  const { directory, run_worker_first: isWorkerFirst } = wrangler.assets ?? {};
+  if (isWorkerFirst === true) return undefined;
+  return { folder: inImage(folder), comeFirst: directory !== undefined && !isWorkerFirst };
 }
 
 /** @param {number} index */

@@ -1,4 +1,4 @@
-// Installs the dependencies of a project if they are missing or differ from its lock file. No install script runs.
+// Installs the dependencies of a project if they are missing or differ from its lock file. No script of a package runs.
 
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
@@ -14,6 +14,9 @@ import { findWorkspace, PNPM_WORKSPACE } from "./workspace.mjs";
 const INSTALL_TIMEOUT_MS = 30 * 60_000;
 /** This file stays if npm was killed or could not write. */
 const UNFINISHED = "node_modules/.minicloud-unfinished";
+/** The script `prepare` is not among them, because it usually installs hooks into the user's repository. */
+const OWN_SCRIPTS = ["preinstall", "install", "postinstall"];
+const SCRIPTS_STAMP = "scripts-run";
 
 const NPM = ["npm", "install", "--ignore-scripts", "--include=dev", "--no-save", "--no-audit", "--no-fund"];
 const PNPM = ["pnpm", "install", "--ignore-scripts", "--prod=false"];
@@ -50,8 +53,28 @@ export function installDependencies(project, work) {
 
   // Only the lock file of npm is compared with node_modules. Any change of another one counts.
   const matchesLock = lock === "package-lock.json" ? matchesNpmLock(folder) : !lock || !previous;
-  if (!isPresent || !matchesLock || !matchesRanges(project)) install(project, folder, command);
+  if (!isPresent || !matchesLock || !matchesRanges(project)) install(folder, command, lock);
+  rmSync(join(work, SCRIPTS_STAMP), { force: true });
   writeFileSync(stampFile, stamp());
+}
+
+/**
+ * Runs the project's own scripts that follow an installation, and may patch its packages. A check does not run them.
+ *
+ * @param {Project} project
+ * @param {string} work
+ */
+export function runInstallScripts({ root, manifest }, work) {
+  const names = OWN_SCRIPTS.filter((name) => manifest.scripts?.[name]);
+  const [stampFile, stamp] = [join(work, SCRIPTS_STAMP), JSON.stringify(names.map((name) => manifest.scripts?.[name]))];
+  if (isFile(stampFile) && readFileSync(stampFile, "utf8") === stamp) return;
+
+  for (const name of names) {
+    const options = { cwd: root, timeout: INSTALL_TIMEOUT_MS };
+    const { status } = spawnSync("npm", ["run", "--ignore-scripts", name], { ...options, stdio: ["ignore", 2, 2] });
+    if (status !== 0) throw new Failure(`npm run ${name} failed`);
+  }
+  writeFileSync(stampFile, stamp);
 }
 
 /**
@@ -69,11 +92,11 @@ export function findLock(root) {
 }
 
 /**
- * @param {Project} project
  * @param {string} folder
  * @param {string[]} command
+ * @param {string} [lock]
  */
-function install(project, folder, [program, ...args]) {
+function install(folder, [program, ...args], lock) {
   console.error(`Installing the dependencies with ${program}`);
   const env = { ...process.env, YARN_IGNORE_SCRIPTS: "true", YARN_ENABLE_SCRIPTS: "false" };
   const options = { cwd: folder, env, timeout: INSTALL_TIMEOUT_MS };
@@ -82,10 +105,8 @@ function install(project, folder, [program, ...args]) {
 
   const isMissing = error && "code" in error && error.code === "ENOENT";
   if (isMissing && program !== "npm") {
-    // npm would fail, or take a package of the workspace from the registry.
-    if (folder !== project.root) throw new Failure(`the workspace in ${folder} uses ${program}: install ${program}`);
-    console.error(`warning: ${program} is not installed, so the versions can differ from those in its lock file`);
-    install(project, folder, NPM);
+    // npm would choose other versions, or take a package of the workspace from the registry.
+    throw new Failure(`only ${program} can install the versions of ${join(folder, `${lock}`)}: install ${program}`);
   } else if (status !== 0) {
     throw new Failure(`cannot install the dependencies: ${error?.message ?? `${program} install failed`}`);
   }

@@ -19,7 +19,7 @@ import { Failure } from "./failure.mjs";
  * @property {string} root The real path of its folder.
  * @property {Manifest} manifest
  * @property {Record<string, string>} dependencies Those for development too.
- * @property {{ main?: unknown, assets?: { directory?: unknown } }} wrangler
+ * @property {{ main?: unknown, assets?: { directory?: unknown, run_worker_first?: unknown } }} wrangler
  */
 
 const OWN_KEYS = ["app", "files", "locales", "site"];

@@ -5,7 +5,7 @@ import { readdirSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { checkStartsNoServer } from "./entry.mjs";
 import { Failure } from "./failure.mjs";
-import { installDependencies } from "./install.mjs";
+import { installDependencies, runInstallScripts } from "./install.mjs";
 import { isFile, isFolder } from "./project.mjs";
 
 const BUILD_TIMEOUT_MS = 30 * 60_000;
@@ -36,6 +36,7 @@ export function buildSite(project, work) {
 
   if (manifest.scripts?.build) {
     installDependencies(project, work);
+    runInstallScripts(project, work);
     runBuildScript(root);
     if (!named) checkStartsNoServer(project);
   }

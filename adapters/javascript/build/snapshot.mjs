@@ -17,6 +17,7 @@ import { TOOL_VERSIONS, readRecord, stampOf } from "./stamp.mjs";
 /**
  * @typedef {object} Snapshot
  * @property {boolean} hasAsyncHooks
+ * @property {boolean} readsLastMatch
  * @property {string} positions The table for the stack traces of the dependencies.
  * @property {string} notices
  * @property {string[]} files
@@ -80,6 +81,7 @@ async function composeSource(root, imports, promises, further) {
   return {
     source: { main: runtime.code, dependencies: code },
     hasAsyncHooks,
+    readsLastMatch: dependencies.readsLastMatch,
     positions,
     notices: dependencies.notices + runtime.notices,
     files: [...runtime.files, ...dependencies.files, WORLD],

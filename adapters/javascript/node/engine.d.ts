@@ -23,6 +23,12 @@ interface Engine {
   ready(): void;
   stopping(id: number): void;
   exit(code: number): never;
+  /** Returns the usual spelling of the name, or nothing for an unknown zone. */
+  setTimeZone(name: string): string | undefined;
+  /** During the call, `Date` takes each time for which it needs an offset as a local one. */
+  atWallClock<T>(run: () => T): T;
+  /** Interrupts the call after this time, and throws. */
+  within<T>(timeoutMs: number, run: () => T): T;
 
   runJobs(): void;
   cancel(id: number): void;
@@ -82,6 +88,8 @@ interface Engine {
   writeAt(fd: number, bytes: Uint8Array, position: number | undefined): void;
   fstat(fd: number): FileFacts;
   sync(fd: number): void;
+  /** Returns false if the node is too old. */
+  setMode(fd: number, mode: number): boolean;
   truncate(fd: number, length: number): void;
   setTimes(fd: number, accessedSeconds: number, modifiedSeconds: number): void;
 
@@ -107,6 +115,10 @@ interface Engine {
 /** The parameter of the function around the main script. */
 declare const __engine: Engine;
 
+declare module "*.keys" {
+  const text: string;
+  export default text;
+}
 declare module "readable-stream/*";
 declare module "@ungap/structured-clone";
 declare module "events/events.js";

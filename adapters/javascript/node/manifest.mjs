@@ -3,6 +3,8 @@
 /** Has the runtime in `node`, the files of node_modules in `packages`, and changed modules in `compiled`. */
 export const SUPPORT_FOLDER = "/.image/.minicloud";
 export const MANIFEST = "node.json";
+/** The list of the paths of URLs whose files the build of a framework has written. */
+export const ASSETS = "assets.json";
 /** The list of the modules that get bytecode. `node` with this path writes it. */
 export const PRECOMPILE = `${SUPPORT_FOLDER}/precompile.json`;
 
@@ -15,6 +17,7 @@ export const PRECOMPILE = `${SUPPORT_FOLDER}/precompile.json`;
  * @property {Record<string, "lines kept" | "lines moved">} compiled The modules whose code the build has changed.
  * @property {Record<string, Record<string, string>>} aliases For a module, the files that tsconfig.json gives its specifiers.
  * @property {boolean} carriesContext Whether each `await` calls the functions below.
+ * @property {boolean} readsLastMatch Whether the code has `RegExp.$1` or a relative.
  */
 
 /** The globals that carry the context of AsyncLocalStorage through an `await` and a `for await`. */

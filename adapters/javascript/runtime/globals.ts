@@ -4,6 +4,7 @@
 import "./atomics.ts";
 import "./web/encoding.ts";
 import "./web/url.ts";
+import "./english.ts";
 
 import clone from "@ungap/structured-clone";
 import * as streams from "web-streams-polyfill";
@@ -23,7 +24,8 @@ import { clearImmediate, clearInterval, clearTimeout, guard, setImmediate, setIn
 import { AbortController, AbortSignal } from "./web/abort.ts";
 import { CustomEvent, Event, EventTarget } from "./web/events.ts";
 import { Blob, File, FormData, Headers, Request, Response } from "./web/messages.ts";
-import { nameClasses } from "./web/names.ts";
+import { URL, URLSearchParams } from "./web/url.ts";
+import { nameClasses, restoreNames } from "./web/names.ts";
 import * as transforms from "./web/transforms.ts";
 
 /** Libraries such as @libsql/client refuse to load without this global, even if they only use HTTP. */
@@ -85,5 +87,6 @@ Object.defineProperty(globalThis, "performance", { value: performance, writable:
 Math.random = random;
 
 nameClasses({ CryptoKey });
+restoreNames({ Buffer, URL, URLSearchParams, ...streams });
 Reflect.deleteProperty(globalThis, "Atomics");
 installStackTraces();

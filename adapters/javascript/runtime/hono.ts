@@ -1,8 +1,9 @@
 // Takes the place of Hono's adapters for Node.js, Bun, Deno and Cloudflare, so that applications need no change.
 
 import { resolve } from "pathe";
-import { type Fetch, application, setServed } from "./program.ts";
+import { type Fetch, application, setOwnServer } from "./program.ts";
 import { stat, workingDirectory } from "./files.ts";
+import { afterRequests } from "./http/open-requests.ts";
 import { decodePath, serveFile, typeOf } from "./http/static.ts";
 import { Headers } from "./web/headers.ts";
 import type { Request } from "./web/request.ts";
@@ -33,7 +34,7 @@ const USUAL_PORT = 3000;
 /** The node listens for the task. */
 export function serve(options: { fetch: Fetch; port?: number }, onListening?: (address: object) => void): object {
   const address = { address: "0.0.0.0", family: "IPv4", port: Number(options.port ?? USUAL_PORT) };
-  setServed(options.fetch, address.port);
+  setOwnServer(options.fetch, address.port);
   onListening?.(address);
 
   const server = {
@@ -41,7 +42,7 @@ export function serve(options: { fetch: Fetch; port?: number }, onListening?: (a
     on: () => server,
     once: () => server,
     close(onClosed?: () => void) {
-      onClosed?.();
+      if (onClosed) afterRequests(onClosed);
       return server;
     },
   };

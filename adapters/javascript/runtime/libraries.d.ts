@@ -95,3 +95,8 @@ declare module "events" {
     emit(event: string, ...values: unknown[]): boolean;
   }
 }
+
+declare module "whatwg-url/lib/URL-impl.js" {
+  const exported: { implementation: new (...values: unknown[]) => object };
+  export default exported;
+}

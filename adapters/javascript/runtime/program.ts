@@ -1,32 +1,37 @@
 // Runs the module that the arguments name. It ends as in Node.js, unless it turns out to be a server.
 
 import { ready, stopping } from "minicloud:task/lifecycle@0.1.0";
-import { PROGRAMS, PROJECT_FOLDER, type Program } from "../layout.mjs";
+import { type Assets, PROGRAMS, PROJECT_FOLDER, type Program } from "../layout.mjs";
 import { startClock } from "./clock.ts";
 import { console, reportError } from "./console.ts";
 import { readSupport } from "./files.ts";
+import { recordMatches } from "./last-match.ts";
 import { type Uncaught, beginsWork, setUncaught, waitUntil, wake } from "./lifetime.ts";
 import { type Module, evaluate } from "./linker.ts";
-import process, { argv, exit, loadProcess } from "./node/process.ts";
+import process, { announceExit, argv, env, exit, loadProcess } from "./node/process.ts";
 import { watchFetch } from "./rejections.ts";
+import { exitCodeOf, stopSignalOf } from "./signals.ts";
 import { guard, setImmediate } from "./timers.ts";
 import type { Request } from "./web/request.ts";
+import { keepUtc } from "./zone.ts";
 
 export type Fetch = (request: Request, env: object, context: object) => unknown;
 
 export interface Application {
   fetch: Fetch;
   port: number;
-  /** The folder whose files are served before the application sees a request. */
-  assets?: string;
+  assets?: Assets;
   unserved?: string[];
 }
 
-// The exit codes of Node.js.
+// The exit code of Node.js.
 const UNSETTLED_AWAIT = 13;
-const TERMINATED = 143;
 
 let served: Application | undefined;
+/** Whether the application has started its own server, which gets all requests. */
+let hasOwnServer = false;
+let isServing = false;
+let stopSignal = "SIGTERM";
 let stop: Cancellable<void> | undefined;
 
 export function application(): Application {
@@ -35,7 +40,12 @@ export function application(): Application {
 }
 
 /** Takes the handler of a module that starts a server instead of exporting it. */
-export function setServed(fetch: Fetch, wanted: unknown): void {
+export function setOwnServer(fetch: Fetch, port: number): void {
+  hasOwnServer = true;
+  setServed(fetch, port);
+}
+
+function setServed(fetch: Fetch, wanted: unknown): void {
   const port = Number(wanted);
   served = { fetch, port: Number.isInteger(port) && port > 0 && port < 1 << 16 ? port : 0 };
   wake();
@@ -46,6 +56,13 @@ export async function start(): Promise<number> {
   startClock();
   const role = loadProcess();
   const program: Program = JSON.parse(readSupport(PROGRAMS))[argv[1]];
+  try {
+    keepUtc(env);
+  } catch (error) {
+    fail(error);
+  }
+  if (program.readsLastMatch) recordMatches();
+  stopSignal = stopSignalOf(env);
   if (program.kind !== "server") {
     setUncaught(onUncaught);
     watchFetch();
@@ -71,11 +88,9 @@ export async function start(): Promise<number> {
     if (!(await beginsWork(announce))) end(program, exports);
   }
 
-  // The node ends the requests of a server, so its listeners for signals are never called.
-  process.off("newListener", awaitStop);
-  stop?.cancel?.();
+  isServing = true;
   setUncaught(reportError);
-  Object.assign(application(), { assets: program.assets, unserved: program.unserved });
+  Object.assign(application(), { assets: hasOwnServer ? undefined : program.assets, unserved: program.unserved });
   return application().port;
 }
 
@@ -98,13 +113,19 @@ function end(program: Program, exports: Module | undefined): never {
 
 /** Without a listener, the node ends a task at once. */
 function awaitStop(event: unknown): void {
-  if (event !== "SIGTERM" || stop) return;
+  if (event !== stopSignal || stop) return;
 
   stop = stopping();
   stop.then(
-    () => guard(() => process.emit("SIGTERM", "SIGTERM") || exit(TERMINATED)),
+    () => guard(onStop),
     () => {},
   );
+}
+
+function onStop(): void {
+  // The node would replace an instance that exits, and its open requests would fail.
+  if (isServing) process.exit = announceExit as typeof exit;
+  if (!process.emit(stopSignal, stopSignal)) process.exit(exitCodeOf(stopSignal));
 }
 
 function onUncaught(error: unknown, kind: Uncaught): void {

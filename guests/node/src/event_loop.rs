@@ -12,8 +12,8 @@ use rquickjs::{
 use crate::streams::{self, Completed};
 use crate::values::Functions;
 use crate::{
-    bytecode, ciphers, compression, digests, files, http, keys, modules, process, realms, sqlite,
-    text, wasm,
+    bytecode, ciphers, compression, deadlines, digests, files, http, keys, local_time, modules,
+    process, realms, sqlite, text, wasm,
 };
 
 const MAIN_SCRIPT: &str = "/.image/.minicloud/node/main.js";
@@ -31,6 +31,7 @@ thread_local! {
 pub async fn run() -> ! {
     let runtime = Runtime::new().expect("a task has enough memory for an empty engine");
     runtime.set_max_stack_size(STACK_BYTES_MAX);
+    runtime.set_interrupt_handler(Some(Box::new(deadlines::has_passed)));
     runtime.set_loader(modules::Scripts, modules::Scripts);
     runtime.set_host_promise_rejection_tracker(Some(Box::new(
         |ctx, promise, reason, is_handled| {
@@ -66,10 +67,12 @@ fn start(ctx: &Ctx<'_>) -> Result<()> {
         bytecode::add,
         ciphers::add,
         compression::add,
+        deadlines::add,
         digests::add,
         files::add,
         http::add,
         keys::add,
+        local_time::add,
         modules::add,
         process::add,
         realms::add,

@@ -8,6 +8,7 @@ use std::time::{Duration, SystemTime};
 use rquickjs::convert::List;
 use rquickjs::{Ctx, Result};
 
+use crate::file_requests;
 use crate::values::{Bytes, Functions, Owned, throw};
 
 /// The host needs a buffer for each read, which counts as memory of the task.
@@ -108,6 +109,9 @@ fn add_for_descriptors(f: &Functions<'_>) -> Result<()> {
     f.add("sync", |c: Ctx<'_>, fd: u32| {
         check(&c, with(fd, |file| file.sync_all()))
     })?;
+    f.add("setMode", |c: Ctx<'_>, fd: u32, mode: u32| {
+        check(&c, with(fd, |file| file_requests::set_mode(file, mode)))
+    })?;
     f.add("truncate", |c: Ctx<'_>, fd: u32, length: u64| {
         check(&c, with(fd, |file| file.set_len(length)))
     })?;
@@ -186,7 +190,10 @@ fn write(fd: u32, bytes: &[u8], position: Option<u64>) -> io::Result<()> {
             .write_all(bytes)
             .and_then(|()| io::stdout().flush()),
         2 => io::stderr().write_all(bytes),
-        _ => at(fd, position, |file| file.write_all(bytes)),
+        _ => at(fd, position, |file| {
+            let written = file.write_all(bytes);
+            written.map_err(|error| file_requests::explain_write(file, bytes.len(), error))
+        }),
     }
 }
 

@@ -8,11 +8,14 @@
 mod bytecode;
 mod ciphers;
 mod compression;
+mod deadlines;
 mod digests;
 mod event_loop;
+mod file_requests;
 mod files;
 mod http;
 mod keys;
+mod local_time;
 mod modules;
 mod process;
 mod realms;

@@ -1,8 +1,8 @@
 // Prepares the image of a Node.js application, whose files are in a folder as a task will see them.
 
 import { statSync } from "node:fs";
-import { basename, join as joinOnDisk } from "node:path";
-import { MANIFEST, PORTABLE, PRECOMPILE, TYPESCRIPT, UNAVAILABLE } from "../../node/manifest.mjs";
+import { basename, extname, join as joinOnDisk } from "node:path";
+import { ASSETS, MANIFEST, PORTABLE, PRECOMPILE, TYPESCRIPT, UNAVAILABLE } from "../../node/manifest.mjs";
 import { dirname, join } from "../../node/resolver.mjs";
 import { ADAPTER } from "../builtins.mjs";
 import { writeFiles } from "../files.mjs";
@@ -15,15 +15,14 @@ import { ensureRuntime } from "./runtime.mjs";
 import { CODE_FILE, exportsOf, trace } from "./trace.mjs";
 import { Compiler } from "./typescript.mjs";
 
-const INSTALL_SCRIPTS = ["preinstall", "install", "postinstall"];
 const DECLARATIONS = /\.d\.[cm]?ts$/;
 /** Finds the module in the settings of pm2. */
 const PM2_SCRIPT = /\bapps"?\s*:\s*\[\s*\{[^}]*?\bscript"?\s*:\s*["']([^"']+)/;
 /** Next.js has bundled most packages. With more than this, they would crowd an image. */
 const PACKAGES_OF_NEXT_BYTES_MAX = 96 << 20;
-/** These use their addon only if it loads. */
-const WITH_FALLBACK =
-  /^(bufferutil|utf-8-validate|msgpackr-extract|cbor-extract|fsevents|cpu-features|pg-native|ssh2|next)$/;
+/** The folders in which Astro, Nuxt, SvelteKit and Next.js write only files with a hash in their name. */
+const BUILT_ASSET =
+  /\/(?:dist\/client(?=\/_astro\/)|\.output\/public(?=\/_nuxt\/)|build\/client(?=\/_app\/immutable\/)|(\.next)(?=\/static\/))(.*)/;
 
 /**
  * Leaves the generated files in WORK/files, and returns the report.
@@ -67,7 +66,9 @@ export async function prepareImage(request, work) {
 
   // A command can run any other module too.
   const included = new Set([...own.files, ...packages.files]);
-  const found = await trace(root, compiler, [...modules, ...programs], (path) => included.has(path));
+  const found = await trace(root, compiler, [...modules, ...programs, ...request.possible.flatMap(fileOf)], (path) =>
+    included.has(path),
+  );
 
   const { codes, generated, compiled } = change(root, compiler, found.usesContext ? included : []);
   /** @type {import("../../node/manifest.mjs").Manifest} */
@@ -79,6 +80,7 @@ export async function prepareImage(request, work) {
     compiled,
     aliases: compiler.aliases,
     carriesContext: found.usesContext,
+    readsLastMatch: found.readsLastMatch,
   };
 
   const shared = joinOnDisk(work, "..", "shared");
@@ -88,7 +90,9 @@ export async function prepareImage(request, work) {
       generated,
       await intlFiles(
         shared,
-        modules.map((path) => root.text(path)),
+        [...modules, ...own.files.filter((path) => found.files.has(path) && !extname(path))].map((path) =>
+          root.text(path),
+        ),
         locales,
       ),
     );
@@ -100,22 +104,24 @@ export async function prepareImage(request, work) {
     (path) => included.has(path) && CODE_FILE.test(path),
   );
   generated[basename(PRECOMPILE)] = JSON.stringify([...new Set(likely)]);
+  generated[ASSETS] = JSON.stringify(own.files.flatMap(urlOfAsset));
   writeFiles(joinOnDisk(work, "files"), new Map(), { ...generated, [MANIFEST]: JSON.stringify(manifest) });
 
-  const { obstacles, notes } = findingsOf(needed.needs);
+  const { addons, notes } = findingsOf(needed.needs);
+  const obstacles = [];
   for (const path of request.needed.filter((it) => !root.tryResolve(it, "/", "require"))) {
     obstacles.push(`the command runs ${path}, which is not in the image: correct the command, or build that file`);
   }
   for (const [path, error] of compiler.errors) if (needed.files.has(path)) obstacles.push(error);
-  for (const path of manifests) {
-    const { scripts } = manifestOf(root, dirname(path));
-    const skipped = INSTALL_SCRIPTS.filter((name) => scripts?.[name]).join(", ");
-    if (skipped)
-      notes.push(`these scripts of ${path} have not run: ${skipped}; if the image needs one, call it from "build"`);
-  }
   for (const name of needed.replaced) notes.push(`${name} is replaced by ${PORTABLE.get(name) ?? "compiled code"}`);
   notes.push(...needed.effects, ...compiler.notes());
-  return { packages: packages.files, package_folders: own.packageFolders, obstacles, notes };
+  return { packages: packages.files, package_folders: own.packageFolders, addons, obstacles, notes };
+}
+
+/** @param {string} path */
+function urlOfAsset(path) {
+  const [, ofNext, rest] = BUILT_ASSET.exec(path) ?? [];
+  return rest ? [encodeURI(ofNext ? `/_next${rest}` : rest)] : [];
 }
 
 /** @type {(root: Root, compiler: Compiler, withContext: Iterable<string>) => any} */
@@ -152,17 +158,11 @@ function findingsOf(needs) {
       .map(([user]) => user)
       .sort();
 
-  const obstacles = usersOf("addon")
-    .filter((user) => !WITH_FALLBACK.test(user))
-    .map(
-      (user) =>
-        `${user} needs a native addon, which cannot run in a task: use a package in pure JavaScript, or another service`,
-    );
   const notes = Object.entries(UNAVAILABLE)
     .filter(([name]) => usersOf(name).length > 0)
     .map(
       ([name, advice]) =>
         `the functions of node:${name} throw in a task, and ${usersOf(name).join(", ")} may call them: ${advice}`,
     );
-  return { obstacles, notes };
+  return { addons: usersOf("addon"), notes };
 }

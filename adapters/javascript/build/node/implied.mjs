@@ -49,11 +49,14 @@ export function impliedBuild(project, main, named) {
     );
   }
 
-  const tool = command[0] === "bun" ? "npm" : command[0];
+  const [tool] = command;
+  if (tool === "bun") {
+    throw new Failure(
+      `npm cannot install the versions of ${lock}: add a lock file for it, with 'npm install --package-lock-only'`,
+    );
+  }
   const install =
-    tool === "npm"
-      ? `npm ${lock && !lock.startsWith("bun") ? "ci" : "install"} --include=dev --no-audit --no-fund`
-      : `${tool} install`;
+    tool === "npm" ? `npm ${lock ? "ci" : "install"} --include=dev --no-audit --no-fund` : `${tool} install`;
   const steps = [install, ...(scripts.build ? [`${tool} run build`] : [])];
 
   const module = named ?? builtServerOf(project);

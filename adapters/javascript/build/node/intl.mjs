@@ -33,7 +33,10 @@ export async function intlFiles(shared, texts, listed) {
   if (unknown !== undefined) throw new Failure(`"minicloud.locales" in package.json has an unknown locale: ${unknown}`);
 
   const named = texts.flatMap((text) => Array.from(text.matchAll(LOCALE), (match) => match[1] ?? match[2]));
-  const wanted = [...USUAL_LOCALES, ...listed, ...named];
+  // Some languages have their data under the name of a script, as in `zh-Hant` for `zh-TW`.
+  const withScript = (/** @type {unknown} */ tag) =>
+    /^(zh|sr)(-[A-Z]{2})?$/.test(`${tag}`) ? [tag, new Intl.Locale(`${tag}`).maximize()] : [tag];
+  const wanted = [...USUAL_LOCALES, ...listed, ...named].flatMap(withScript);
   const locales = known.filter((locale) => wanted.some((tag) => `${tag}-`.startsWith(`${locale}-`)));
 
   /** @type {Record<string, string>} */

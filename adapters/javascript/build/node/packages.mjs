@@ -77,6 +77,24 @@ export function choosePackages(root, own, traced, projects) {
 }
 
 /**
+ * Returns whether the package of a file gets an addon from a package for this machine, as sharp does. It computes the name
+ * of that package, so no import shows it.
+ *
+ * @param {Root} root
+ * @param {string} file
+ */
+export function hasPrebuiltAddon(root, file) {
+  const [folder] = /^.*\/node_modules\/(@[^/]+\/)?[^/]+/.exec(file) ?? [];
+  if (!folder) return false;
+
+  const names = Object.keys(manifestOf(root, folder).optionalDependencies ?? {});
+  return names
+    .flatMap((name) => searchPath(folder).map((packages) => `${packages}/${name}`))
+    .filter((path) => root.kind(path) === "directory" && isNative(manifestOf(root, path)))
+    .some((path) => root.walk(root.real(path)).files.some((it) => it.endsWith(".node")));
+}
+
+/**
  * Such a package has the compiled code of another one, for one kind of machine.
  *
  * @param {Record<string, any>} manifest

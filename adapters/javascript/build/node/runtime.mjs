@@ -45,6 +45,7 @@ const SOURCES = {
   "internal/asymmetric": "./node/modules/crypto/asymmetric/index.ts",
   "internal/bcrypt": "./node/packages/bcrypt.ts",
   "internal/better-sqlite3": "./node/packages/better-sqlite3/index.ts",
+  "internal/carry": "./build/node/context.mjs",
   "internal/clone": "./node/modules/web/clone.ts",
   "internal/encoding": "./runtime/web/encoding.ts",
   "internal/event-target": "./runtime/web/events.ts",
@@ -56,6 +57,7 @@ const SOURCES = {
   "internal/keys": "./node/modules/crypto/keys.ts",
   "internal/net": "./node/modules/net/index.ts",
   "internal/node-rs": "./node/packages/node-rs.ts",
+  "internal/pm2": "./node/modules/pm2.ts",
   "internal/ports": "./node/modules/web/ports.ts",
   "internal/precompile": "./node/precompile.ts",
   "internal/small": "./node/modules/small.ts",
@@ -173,6 +175,7 @@ async function bundle(name, source) {
     // This library warns of `url.parse`, which Node.js 22 does not.
     pure: name === "url" ? ["console.warn"] : [],
     plugins: [linkScripts(name)],
+    loader: { ".keys": "text" },
     absWorkingDir: ADAPTER,
     platform: "neutral",
     mainFields: ["module", "main"],
@@ -216,6 +219,11 @@ function linkScripts(own) {
           ? build.resolve(replacement, { kind, resolveDir: ADAPTER, pluginData: "replaced" })
           : undefined;
       });
+
+      // The fields for the time of a file's creation would hide the accessors of `fs/index.ts`.
+      build.onLoad({ filter: /jco-std.*\/fs\/classes\.js$/ }, ({ path }) => ({
+        contents: readFileSync(path, "utf8").replace(/^ +birthtime\w*;$/gm, ""),
+      }));
 
       // A large table is much smaller as a text than as bytecode.
       build.onLoad({ filter: /\.json$/ }, ({ path }) => ({

@@ -3,11 +3,13 @@
 import { extname } from "node:path";
 import { init, parse } from "cjs-module-lexer";
 import * as esbuild from "esbuild";
+import { READS_LAST_MATCH } from "../../layout.mjs";
 import { ADDONS, DISPENSABLE, LOADERS, PORTABLE, REPLACED, UNAVAILABLE } from "../../node/manifest.mjs";
 import { dirname } from "../../node/resolver.mjs";
 import { packageOf } from "../bundler.mjs";
 import { USES_INTL } from "./intl.mjs";
 import { UNNEEDED_OF_NEXT } from "./next.mjs";
+import { hasPrebuiltAddon } from "./packages.mjs";
 import { BUILTIN_NAMES } from "./runtime.mjs";
 
 /** @typedef {import("./root.mjs").Root} Root */
@@ -38,6 +40,7 @@ export async function trace(root, compiler, programs, isIncluded = () => true) {
     effects: new Set(),
     usesContext: false,
     usesIntl: false,
+    readsLastMatch: false,
   };
   const need = (/** @type {string} */ importer, /** @type {string} */ thing) => {
     const user = packageOf(importer) ?? importer;
@@ -69,6 +72,10 @@ export async function trace(root, compiler, programs, isIncluded = () => true) {
         const file = root.tryResolve(compiler.unalias(path, importer), dirname(importer), way);
         if (!file || !isIncluded(file) || UNNEEDED_OF_NEXT.test(file)) return { external: true };
 
+        // An application that imports a package on demand may run without it.
+        const isEntered = kind !== "dynamic-import" && packageOf(file) !== packageOf(importer);
+        if (isEntered && hasPrebuiltAddon(root, file)) need(file, "addon");
+
         if (kind === "import-statement" || kind === "dynamic-import") found.imported.add(file);
         found.files.add(file);
         return CODE_FILE.test(file) || !extname(file) ? { path: file, namespace: "task" } : { external: true };
@@ -78,6 +85,7 @@ export async function trace(root, compiler, programs, isIncluded = () => true) {
         const contents = compiler.outputs.get(path)?.[0] ?? root.text(path);
         found.usesContext ||= contents.includes("AsyncLocalStorage");
         found.usesIntl ||= USES_INTL.test(contents);
+        found.readsLastMatch ||= READS_LAST_MATCH.test(contents);
         return { contents: compiler.errors.has(path) ? "" : contents, loader: "jsx" };
       });
     },

@@ -1,5 +1,6 @@
 // Loads the scripts of the runtime: the modules of Node.js, and the parts whose names begin with `internal/`.
 
+import { restoreNames } from "../../runtime/web/names.ts";
 import { UNAVAILABLE } from "../manifest.mjs";
 import { runtimeScript } from "./bytecode.ts";
 
@@ -19,7 +20,7 @@ export function builtinName(specifier: string): string | undefined {
 }
 
 export function provideBuiltin(name: string, exports: unknown): void {
-  loaded.set(name, { exports });
+  loaded.set(name, { exports: restoreNames(exports) });
 }
 
 export function builtin(specifier: string): Loose {
@@ -37,7 +38,7 @@ export function builtin(specifier: string): Loose {
     loaded.delete(name);
     throw error;
   }
-  return module.exports;
+  return restoreNames(module.exports);
 }
 
 /** Gives an object properties whose values are computed at their first use. */

@@ -1,5 +1,6 @@
 // Installs the globals of Node.js. Those of the web platform load at their first use.
 
+import { replaceLocaleMethods } from "../../runtime/locale-methods.ts";
 import { createConsole } from "../../runtime/web/console.ts";
 import { CARRY, CARRY_EACH } from "../manifest.mjs";
 import { Buffer } from "./buffer.ts";
@@ -78,18 +79,10 @@ for (const [timer, name] of [
 }
 Object.defineProperties(globalThis, { [CARRY]: { value: carry }, [CARRY_EACH]: { value: carryEach } });
 
-// The engine has no locales.
-for (const [type, methods] of [
-  [Number, ["toLocaleString"]],
-  [Date, ["toLocaleString", "toLocaleDateString", "toLocaleTimeString"]],
-  [String, ["localeCompare"]],
-] as [Loose, string[]][]) {
-  for (const name of methods) {
-    type.prototype[name] = function (...values: unknown[]): unknown {
-      return builtin("internal/intl").formats[type.name](this, name, values);
-    };
-  }
-}
+replaceLocaleMethods(
+  (type, method, receiver, values) => builtin("internal/intl").formats[type](receiver, method, values),
+  process.env,
+);
 
 /** A program that has touched the stream may have replaced its method. */
 function writerTo(name: string, fd: number): (text: string) => void {

@@ -1,11 +1,13 @@
 // The global `process`.
 
+import { exitCodeOf } from "../../runtime/signals.ts";
 import { builtin, builtinName, lazily } from "./builtins.ts";
 import { engine } from "./engine.ts";
 import { coded, systemError, unavailable } from "./errors.ts";
 import { EventEmitter } from "./events.ts";
 import { absolute, hostPath, working } from "./files.ts";
 import { nextTick } from "./loop.ts";
+import { setZone } from "./zone.ts";
 
 /** The release whose behaviour the modules follow. */
 const VERSION = "22.12.0";
@@ -13,9 +15,17 @@ const EXECUTABLE = "/usr/local/bin/node";
 
 const startMs = engine.now();
 let isExiting = false;
+let mask = 0o022;
 
 const env = new Proxy(Object.fromEntries(engine.environment()), {
-  set: (variables, name, value) => Reflect.set(variables, name, `${value}`),
+  set(variables, name, value) {
+    if (name === "TZ") setZone(`${value}`);
+    return Reflect.set(variables, name, `${value}`);
+  },
+  deleteProperty(variables, name) {
+    if (name === "TZ") setZone();
+    return Reflect.deleteProperty(variables, name);
+  },
 });
 
 export const process: Loose = Object.assign(new EventEmitter(), {
@@ -45,7 +55,7 @@ export const process: Loose = Object.assign(new EventEmitter(), {
   uptime: (): number => (engine.now() - startMs) / 1e3,
   memoryUsage: Object.assign(memoryUsage, { rss: engine.memoryBytes }),
   cpuUsage: (): object => ({ user: 0, system: 0 }),
-  umask: (): number => 0o022,
+  umask,
   getuid: (): number => 0,
   geteuid: (): number => 0,
   getgid: (): number => 0,
@@ -57,7 +67,7 @@ export const process: Loose = Object.assign(new EventEmitter(), {
   dlopen: (_module: unknown, path: string): never => unavailable(`the native addon ${path}`)(),
   kill(pid: number, signal: string | number = "SIGTERM"): true {
     if (pid !== process.pid) throw coded("ESRCH", "kill ESRCH");
-    if (signal !== 0) nextTick(() => process.emit(signal, signal) || engine.exit(signal === "SIGINT" ? 130 : 143));
+    if (signal !== 0) nextTick(() => process.emit(signal, signal) || engine.exit(exitCodeOf(signal)));
     return true;
   },
 });
@@ -91,6 +101,12 @@ function emitWarning(warning: string | Error, options?: Loose): void {
     console.error(`(node:${process.pid}) ${error}`);
     process.emit("warning", error);
   });
+}
+
+function umask(next: number | string = mask): number {
+  const previous = mask;
+  mask = (typeof next === "string" ? parseInt(next, 8) : next) & 0o777;
+  return previous;
 }
 
 function chdir(path: string): void {

@@ -1,21 +1,21 @@
 // Starts the program that the arguments name, tells the node when it is ready, and ends it.
 
+import { recordMatches } from "../../runtime/last-match.ts";
+import { exitCodeOf, stopSignalOf } from "../../runtime/signals.ts";
 import { PRECOMPILE } from "../manifest.mjs";
 import { builtin } from "./builtins.ts";
 import { createRequire, Module } from "./commonjs.ts";
+import { carryInDynamicFunctions } from "./dynamic-code.ts";
 import { engine } from "./engine.ts";
-import { warnOnce } from "./errors.ts";
 import { importModule, isModule } from "./esm.ts";
-import { absolute, readText } from "./files.ts";
+import { absolute, manifest, readText } from "./files.ts";
 import { begin, hasHeldOperations, idling, run, state } from "./loop.ts";
-import { enterPm2Application } from "./pm2.ts";
 import { process } from "./process.ts";
 import { hasHeldTimers, nextDueMs, runDue } from "./timers.ts";
 
 // The exit codes of Node.js.
 const FAILED_IN_HANDLER = 7;
 const UNSETTLED_AWAIT = 13;
-const TERMINATED = 143;
 
 /** `step`, or `last` for the program that the task exists for. */
 const role = process.env.MINICLOUD_PROGRAM;
@@ -28,6 +28,8 @@ let awaitsStop = false;
 export const lifecycle = {
   /** Such a program is ready only when it listens. */
   mayServe: false,
+  /** The event for a task that stops. With `message`, it is the message `shutdown` of pm2. */
+  stopEvent: stopSignalOf(process.env),
   /** Each returns when its server has answered its requests. */
   drains: new Set<() => Promise<void>>(),
 
@@ -46,25 +48,24 @@ export const lifecycle = {
 /** The shell passes each option with its value, and then the module with its arguments. */
 export function startProgram(): void {
   state.onUncaught = onUncaught;
-  process.on("newListener", (event: unknown) => event === "SIGTERM" && lifecycle.awaitStop());
+  process.on("newListener", (event: unknown) => event === lifecycle.stopEvent && lifecycle.awaitStop());
 
   const words = engine.arguments().slice(1);
   if (words[0] === PRECOMPILE) process.exit(builtin("internal/precompile")());
   while (words[0]?.startsWith("--")) process.execArgv.push(...words.splice(0, 2));
-  const valuesOf = (option: string): string[] =>
-    process.execArgv.filter((_: string, index: number) => index % 2 === 1 && process.execArgv[index - 1] === option);
 
+  if (manifest.readsLastMatch) recordMatches();
+  if (manifest.carriesContext) carryInDynamicFunctions();
+  // A program of pm2 reports that it is ready with this.
+  if (process.env.pm_id !== undefined) process.send = (): boolean => true;
+
+  // The assignment also applies TZ.
   const variables = valuesOf("--env-file").map((file) => builtin("util").parseEnv(readText(absolute(file))));
   Object.assign(process.env, ...variables, { ...process.env });
-  if (!/^(|(Etc\/)?(UTC|GMT)0?)$/.test(process.env.TZ ?? "")) warnOnce("TZ has no effect: the time zone is UTC");
-
-  if (/(^|\s)(-r|--require|--import)\b/.test(process.env.NODE_OPTIONS ?? "")) {
-    warnOnce("NODE_OPTIONS has no effect: put its options into the command");
-  }
 
   const [[code], [section]] = [valuesOf("--eval"), valuesOf("--pm2")];
   const require = createRequire(absolute("[eval]"));
-  if (section) words.splice(0, 1, ...enterPm2Application(words[0], section));
+  if (section) words.splice(0, 1, ...builtin("internal/pm2").enterApplication(words[0], section));
   if (code === undefined) words[0] = Module._resolveFilename(absolute(words[0]));
   process.argv.push(...words);
   valuesOf("--require").forEach(require);
@@ -76,6 +77,13 @@ export function startProgram(): void {
   const imports = valuesOf("--import").map((name) => () => importModule(name));
   const evaluation = imports.length > 0 ? inTurn([...imports, runMain]) : runMain();
   Promise.resolve(evaluation).then(() => (isEvaluated = true), onUncaught);
+}
+
+/** The values of an option of `node`. */
+export function valuesOf(option: string): string[] {
+  return process.execArgv.filter(
+    (_: string, index: number) => index % 2 === 1 && process.execArgv[index - 1] === option,
+  );
 }
 
 /** Returns when the engine must call it again at the latest. */
@@ -103,8 +111,9 @@ function end(): void {
 }
 
 function stop(): void {
-  if (process.emit("SIGTERM", "SIGTERM")) return;
-  Promise.all(Array.from(lifecycle.drains, (drain) => drain())).then(() => engine.exit(TERMINATED));
+  const { stopEvent } = lifecycle;
+  if (process.emit(stopEvent, stopEvent === "message" ? "shutdown" : stopEvent)) return;
+  Promise.all(Array.from(lifecycle.drains, (drain) => drain())).then(() => engine.exit(exitCodeOf(stopEvent)));
 }
 
 function onUncaught(error: unknown, promise?: Promise<unknown>): void {

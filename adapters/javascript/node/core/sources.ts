@@ -1,8 +1,9 @@
 // Reads the code of a module, which the build may have changed.
 
 import { SUPPORT_FOLDER, TYPESCRIPT } from "../manifest.mjs";
+import { builtin } from "./builtins.ts";
 import { engine } from "./engine.ts";
-import { coded, warnOnce } from "./errors.ts";
+import { coded } from "./errors.ts";
 import { hostPath, manifest, readText } from "./files.ts";
 
 export function sourceOf(path: string): string {
@@ -15,9 +16,7 @@ export function sourceOf(path: string): string {
   } else if (TYPESCRIPT.test(path)) {
     throw coded("ERR_UNKNOWN_FILE_EXTENSION", `${path} is not compiled, or differs from the image: build it again`);
   } else if (manifest.carriesContext && onHost === path && /\bawait\s/.test(text) && !isInImage(path, text)) {
-    warnOnce(
-      `AsyncLocalStorage loses its store at each await of ${path}, which differs from the image: build it again`,
-    );
+    text = builtin("internal/carry").carryContext(text) ?? text;
   }
 
   // The engine would end the text at a zero.

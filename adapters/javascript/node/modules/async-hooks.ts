@@ -3,14 +3,13 @@
 // The engine has no hook for promises. So `then` carries the context to its callbacks, and the build wraps each `await`
 // if it has seen AsyncLocalStorage in the code.
 
-import { type Context, manifest, state, warnOnce } from "../core/index.ts";
+import { type Context, manifest, state, unavailable, warnOnce } from "../core/index.ts";
 
 const { then } = Promise.prototype;
 
 class AsyncLocalStorage<T> {
   constructor() {
-    if (!manifest.carriesContext)
-      warnOnce("AsyncLocalStorage loses its store at each await, because the build has not found its use");
+    if (!manifest.carriesContext) unavailable("AsyncLocalStorage", "the build has not found its name in the code")();
     // oxlint-disable-next-line no-thenable -- See the top of the file.
     Promise.prototype.then = thenInContext as typeof then;
   }

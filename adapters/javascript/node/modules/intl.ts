@@ -1,6 +1,7 @@
 // The global `Intl`. A class of FormatJS loads at its first use, and so does the data of each locale.
 
-import { engine, lazily, unavailable, warnOnce } from "../core/index.ts";
+import { firstLocale } from "../../runtime/locale-methods.ts";
+import { engine, lazily, process, unavailable, zone } from "../core/index.ts";
 import { INTL_CLASSES, SUPPORT_FOLDER } from "../manifest.mjs";
 import { Collator } from "./collator.ts";
 
@@ -35,6 +36,7 @@ export const Intl: Loose = lazily({ Collator, [Symbol.toStringTag]: "Intl" }, IN
 /** The methods of the engine that ignore locales, as those of a class of Intl. */
 export const formats: Record<string, (value: Loose, name: string, values: Loose[]) => unknown> = {
   Number: (value, _, [locales, options]) => shared("NumberFormat", locales, options).format(value),
+  BigInt: (value, name, values) => formats.Number(value, name, values),
   String: (value, _, [other, locales, options]) => shared("Collator", locales, options).compare(value, other),
   Date(value, name, [locales, options]) {
     if (Number.isNaN(value.getTime())) return "Invalid Date";
@@ -48,7 +50,7 @@ export const formats: Record<string, (value: Loose, name: string, values: Loose[
 
 /** It takes milliseconds to make a formatter. */
 function shared(name: string, locales: unknown, options: unknown): Loose {
-  const key = `${name} ${locales} ${JSON.stringify(options)}`;
+  const key = `${name} ${locales} ${zone.name} ${JSON.stringify(options)}`;
   if (formatters.size >= FORMATTERS_MAX) formatters.clear();
   if (!formatters.has(key)) formatters.set(key, new Intl[name](locales, options));
   return formatters.get(key);
@@ -70,30 +72,49 @@ function load(name: string): unknown {
 
   evaluate(`${name}/${DEFAULT_LOCALE}.js`);
   const construct = (target: Loose, values: unknown[], actual = target): object => {
-    prepare(name, values[0], values[1]);
-    return Reflect.construct(target, values, actual);
+    const [given, own]: Loose[] = values;
+    const locales = [firstLocale(given, process.env), ...[given ?? []].flat().slice(1)];
+    const isLocal = name === "DateTimeFormat" && own?.timeZone === undefined;
+    const options = isLocal ? Object.create(own ?? null, { timeZone: { value: zone.name } }) : own;
+
+    if (name === "DateTimeFormat" && options.timeZone !== "UTC") evaluate("zones.js");
+    prepare(name, [...locales, firstLocale(undefined, process.env)]);
+    return Reflect.construct(target, [locales, options], actual);
   };
+
+  // The class itself knows only the locales that it has loaded.
+  type.supportedLocalesOf = (locales: unknown): string[] =>
+    Intl.getCanonicalLocales(locales).filter((tag: string) => isInImage(knownNames(tag).at(-1)));
   return new Proxy(type, { construct, apply: (target, _, values) => construct(target, values) });
 }
 
-function prepare(name: string, locales: unknown, options: Loose): void {
-  if (name === "DateTimeFormat" && options?.timeZone && options.timeZone !== "UTC") evaluate("zones.js");
+/** Loads the first locale that exists. */
+function prepare(name: string, locales: unknown[]): void {
+  for (const needed of NEEDS[name] ?? []) if (Intl[needed].__addLocaleData) prepare(needed, locales);
 
-  for (const needed of NEEDS[name] ?? []) if (Intl[needed].__addLocaleData) prepare(needed, locales, undefined);
-
-  for (const tag of [locales ?? []].flat()) {
-    const parts = `${tag}`.split("-");
-    const names = parts.map((_, index) => parts.slice(0, index + 1).join("-"));
-    for (const locale of names) if (engine.kind(`${FOLDER}/${name}/${locale}.js`)) evaluate(`${name}/${locale}.js`);
-
-    known ??= new Set(JSON.parse(engine.decodeUtf8(engine.readFile(`${FOLDER}/locales.json`))));
-    const best = names.findLast((locale) => known?.has(locale));
-    if (best && !engine.kind(`${FOLDER}/DateTimeFormat/${best}.js`)) {
-      warnOnce(
-        `the image lacks the locale ${best}, so Intl uses another: add it to "minicloud": {"locales": [...]} in package.json`,
-      );
-    }
+  const names = locales.map(knownNames).find((it) => it.length > 0) ?? [DEFAULT_LOCALE];
+  if (!isInImage(names.at(-1))) {
+    throw new RangeError(
+      `the image lacks the locale ${names.at(-1)}: add it to "minicloud": {"locales": [...]} in package.json`,
+    );
   }
+  for (const locale of names) if (engine.kind(`${FOLDER}/${name}/${locale}.js`)) evaluate(`${name}/${locale}.js`);
+}
+
+/** Returns the locales with data for a tag, such as `de` and `de-AT`. */
+function knownNames(tag: unknown): string[] {
+  known ??= new Set(JSON.parse(engine.decodeUtf8(engine.readFile(`${FOLDER}/locales.json`))));
+
+  // Some languages have their data under the name of a script, as in `zh-Hant` for `zh-TW`.
+  const { baseName, language, script, region } = new Intl.Locale(`${tag}`);
+  const likely =
+    script ?? (language === "zh" || language === "sr" ? new Intl.Locale(baseName).maximize().script : undefined);
+  const names = [[language], [language, likely], [language, region], [language, likely, region]];
+  return names.map((parts) => parts.join("-")).filter((it) => known?.has(it));
+}
+
+function isInImage(locale: string | undefined): boolean {
+  return engine.kind(`${FOLDER}/DateTimeFormat/${locale}.js`) !== undefined;
 }
 
 function evaluate(file: string): void {

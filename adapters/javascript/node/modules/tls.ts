@@ -1,18 +1,8 @@
 // The module node:tls, as a client. The node does the cryptography, and checks the certificate.
 
 import type { Duplex } from "node:stream";
-import {
-  begin,
-  callable,
-  cancel,
-  coded,
-  engine,
-  INIT,
-  nextTick,
-  process,
-  unavailable,
-  warnOnce,
-} from "../core/index.ts";
+import { begin, callable, cancel, coded, engine, INIT, nextTick, process, unavailable } from "../core/index.ts";
+import { certificateFor, checkServerIdentity, refuseStricter, runOwnCheck } from "./tls-checks.ts";
 import { connect as connectPlain, connectOptions, OPEN, Socket, SocketBase } from "./net/index.ts";
 
 type Done = (error?: Error | null) => void;
@@ -31,6 +21,7 @@ class TLSSocketBase extends SocketBase {
 
   override [INIT](transport: Loose, options: Loose = {}): void {
     if (options.isServer) NO_SERVER();
+    refuseStricter(withContext(options));
     super[INIT](options);
     Object.assign(this, {
       encrypted: true,
@@ -48,12 +39,15 @@ class TLSSocketBase extends SocketBase {
   _shakeHands(options: Loose): void {
     if (this.destroyed) return;
 
-    const { ca, checkServerIdentity } = { ...options.secureContext?.options, ...options };
+    const { ca, checkServerIdentity: ownCheck } = withContext(options);
     const isChecked = (options.rejectUnauthorized ?? process.env.NODE_TLS_REJECT_UNAUTHORIZED !== "0") !== false;
     const name = (this.servername = options.servername || options.host || this._parent._host || "localhost");
 
     const id = begin((message) => {
       if (message) return void this.destroy(failureOf(message, name));
+      const failure = isChecked && ownCheck && runOwnCheck(ownCheck, name);
+      if (failure) return void this.destroy(failure as Error);
+
       this.authorized = isChecked;
       this[OPEN](clear);
       this.emit("secure");
@@ -63,9 +57,6 @@ class TLSSocketBase extends SocketBase {
     const authorities = isChecked && ca ? [ca].flat().join("\n") : undefined;
     const [clear, encrypted] =
       isChecked && !ca ? engine.secure(id, name) : engine.secureWith(id, name, authorities, isChecked);
-    if (isChecked && checkServerIdentity && checkServerIdentity !== tls.checkServerIdentity) {
-      warnOnce("checkServerIdentity is not called: the node checks that a certificate has the name of its host");
-    }
 
     const inner = new Socket({ allowHalfOpen: true });
     inner._holder = { hasRef: false };
@@ -117,7 +108,7 @@ class TLSSocketBase extends SocketBase {
   }
 
   getPeerCertificate(): object {
-    return {};
+    return certificateFor(this.authorized ? this.servername : "");
   }
 
   getSession(): undefined {}
@@ -132,8 +123,7 @@ const TLSSocket = callable(TLSSocketBase, "TLSSocket");
 function connect(...values: Loose[]): TLSSocketBase {
   const [first, onSecure] = connectOptions(values);
   const options = Object.assign({}, first, ...values.slice(1).filter((value) => typeof value === "object"));
-  const { key, pfx } = { ...options.secureContext?.options, ...options };
-  if (key || pfx) unavailable("a certificate of a TLS client", "sign in with a password")();
+  refuseStricter(withContext(options));
 
   const socket = new TLSSocket(
     options.socket ?? connectPlain({ ...options, timeout: 0, signal: undefined, allowHalfOpen: true }),
@@ -141,6 +131,12 @@ function connect(...values: Loose[]): TLSSocketBase {
   );
   if (options.timeout) socket.setTimeout(options.timeout);
   return onSecure ? socket.once("secureConnect", onSecure) : socket;
+}
+
+/** The options of a context take precedence. */
+function withContext(options: Loose): Loose {
+  const given = [options, options.secureContext?.options ?? {}].flatMap(Object.entries).filter(([, value]) => value);
+  return { minVersion: tls.DEFAULT_MIN_VERSION, ...Object.fromEntries(given) };
 }
 
 function failureOf(message: string, name: string): Error {
@@ -157,8 +153,7 @@ const tls = {
   createServer: NO_SERVER,
   connect,
   createSecureContext: (options: object = {}): object => ({ options }),
-  /** The node has checked the name before a connection opens. */
-  checkServerIdentity: (): undefined => undefined,
+  checkServerIdentity,
   rootCertificates: [],
   DEFAULT_MIN_VERSION: "TLSv1.2",
   DEFAULT_MAX_VERSION: "TLSv1.3",

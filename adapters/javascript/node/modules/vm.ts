@@ -3,7 +3,7 @@
 // The global object of a context has an accessor for each property of its sandbox, and inherits those that the sandbox
 // gets later. A global that a script adds reaches the sandbox when that script ends.
 
-import { coded, engine, unavailable, warnOnce } from "../core/index.ts";
+import { coded, correctDates, engine, interceptFunctions, outOfRange, unavailable } from "../core/index.ts";
 
 interface Realm {
   evaluate: Engine["evaluate"];
@@ -40,10 +40,12 @@ class Script {
 
 function createContext(sandbox: Loose = {}, options?: Loose): object {
   if (realms.has(sandbox)) return sandbox;
-  if (options?.codeGeneration?.strings === false) warnOnce("the option codeGeneration of node:vm has no effect");
+  if (options?.microtaskMode) unavailable("the option microtaskMode of node:vm")();
 
   const evaluate = engine.newRealm();
   const global = evaluate("globalThis", "");
+  correctDates(global);
+  if ((options?.codeGeneration ?? options?.contextCodeGeneration)?.strings === false) forbidStrings(evaluate);
   if (sandbox === DONT_CONTEXTIFY) sandbox = global;
   else Object.setPrototypeOf(global, sandbox);
 
@@ -51,18 +53,32 @@ function createContext(sandbox: Loose = {}, options?: Loose): object {
   return sandbox;
 }
 
+/** The function that throws belongs to the realm, because the constructor of one from outside would compile a text. */
+function forbidStrings(evaluate: Engine["evaluate"]): void {
+  const refusal =
+    'globalThis.eval = () => { throw new EvalError("Code generation from strings disallowed for this context"); }';
+  interceptFunctions(evaluate, evaluate(refusal, ""));
+}
+
 function runInThisContext(code: string, options?: Loose): unknown {
-  return engine.evaluate(`${code}`, nameIn(options));
+  return run(engine.evaluate, code, options);
+}
+
+function run(evaluate: Engine["evaluate"], code: string, options?: Loose): unknown {
+  const [start, timeout] = [(): unknown => evaluate(`${code}`, nameIn(options)), options?.timeout];
+  if (timeout === undefined) return start();
+  if (timeout >>> 0 !== timeout || timeout === 0) throw outOfRange("options.timeout", "a positive integer", timeout);
+  return engine.within(timeout, start);
 }
 
 function runInContext(code: string, sandbox: Loose, options?: Loose): unknown {
   const realm = realms.get(sandbox);
   if (!realm) throw coded("ERR_INVALID_ARG_TYPE", 'The "contextifiedObject" argument must be an vm.Context', TypeError);
-  if (realm.global === sandbox) return realm.evaluate(`${code}`, nameIn(options));
+  if (realm.global === sandbox) return run(realm.evaluate, code, options);
 
   for (const key of Reflect.ownKeys(sandbox)) expose(realm, sandbox, key);
   try {
-    return realm.evaluate(`${code}`, nameIn(options));
+    return run(realm.evaluate, code, options);
   } finally {
     for (const key of Reflect.ownKeys(realm.global)) {
       const { get } = Object.getOwnPropertyDescriptor(realm.global, key)!;
@@ -89,7 +105,6 @@ function compileFunction(code: string, names: string[] = [], options: Loose = {}
 }
 
 function nameIn(options?: Loose): string {
-  if (options?.timeout) warnOnce("the option timeout of node:vm has no effect");
   return (typeof options === "string" ? options : options?.filename) ?? "evalmachine.<anonymous>";
 }
 

@@ -205,6 +205,6 @@ function membersOf(name: string): object {
   };
 }
 
-const crc32 = (data: unknown, before = 0): number => engine.crc32(bytesOf(data), before);
+const crc32 = (data: unknown, before = 0): number => engine.crc32(bytesOf(data), before) >>> 0;
 
 export default Object.assign({ ...constants, constants, crc32 }, ...NAMES.map(membersOf));

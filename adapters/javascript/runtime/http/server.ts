@@ -10,7 +10,8 @@ import { Source, takeBody } from "../web/body.ts";
 import { Request } from "../web/request.ts";
 import { Response, STATUSES_WITHOUT_BODY } from "../web/response.ts";
 import { IncomingRequest, Refusal } from "./incoming.ts";
-import { serveAsset } from "./static.ts";
+import { requestBegins, requestEnds } from "./open-requests.ts";
+import { findAsset, serveFile } from "./static.ts";
 import { OutgoingBody, toFields } from "./wire.ts";
 
 /** The third argument of `fetch`, as on Cloudflare. All work continues after the response, with or without it. */
@@ -23,13 +24,12 @@ const EXECUTION_CONTEXT = Object.freeze({
 /** Always answers: an exception goes to the log, and the client gets the status 500. */
 export function serve(application: Application, hostRequest: HostRequest): HostResponse | Promise<HostResponse> {
   const incoming = new IncomingRequest(hostRequest);
+  requestBegins();
 
   let answer: unknown;
   try {
     const request = new Request(incoming);
-    answer =
-      (application.assets && serveAsset(application.assets, incoming.target, request)) ||
-      runInContext(undefined, () => application.fetch(request, env, EXECUTION_CONTEXT));
+    answer = answerTo(request, incoming.target, application);
   } catch (error) {
     answer = responseToError(error);
   }
@@ -42,6 +42,22 @@ export function serve(application: Application, hostRequest: HostRequest): HostR
   };
   Promise.resolve(answer).then(finish, (error) => finish(responseToError(error)));
   return gate.opened.then(() => respond(incoming, answer));
+}
+
+function answerTo(request: Request, target: string, application: Application): unknown {
+  const ask = (): unknown => runInContext(undefined, () => application.fetch(request, env, EXECUTION_CONTEXT));
+  const file = application.assets && findAsset(application.assets.folder, target, request);
+  if (!file) return ask();
+  if (application.assets?.comeFirst) return serveFile(file, request);
+
+  // The middleware of the application may ask for a login.
+  return Promise.resolve(ask()).then((answer) => {
+    if (!(answer instanceof Response) || answer.status !== 404) return answer;
+
+    const unused = takeBody(answer);
+    if (unused instanceof Source) unused.cancel();
+    return serveFile(file, request);
+  });
 }
 
 function respond(incoming: IncomingRequest, answer: unknown): HostResponse {
@@ -72,10 +88,11 @@ function send(incoming: IncomingRequest, response: Response): HostResponse {
   if (response.status !== 200) sent.setStatusCode(response.status);
 
   body.send().then(
-    (isComplete) => incoming.finish(isComplete ? "complete" : "cut off"),
+    (isComplete) => (incoming.finish(isComplete ? "complete" : "cut off"), requestEnds()),
     (error) => {
       reportError(error);
       incoming.finish("cut off");
+      requestEnds();
     },
   );
   return sent;

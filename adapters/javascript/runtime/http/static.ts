@@ -11,14 +11,13 @@ import { Response } from "../web/response.ts";
 /** The files of the folder of assets, by the path of their URL. An image does not change. */
 let assets: Map<string, string> | undefined;
 
-/** Returns nothing if the request is for the application. */
-export function serveAsset(folder: string, target: string, request: Request): Response | undefined {
+/** Returns the path of the file that a request asks for. */
+export function findAsset(folder: string, target: string, request: Request): string | undefined {
   if (request.method !== "GET" && request.method !== "HEAD") return undefined;
   assets ??= listAssets(folder, "/", new Map());
 
   const path = decodePath(target.split("?", 1)[0]);
-  const file = path && assets.get(path);
-  return file ? serveFile(file, request) : undefined;
+  return path && assets.get(path);
 }
 
 /** Returns nothing if the encoding is invalid. */

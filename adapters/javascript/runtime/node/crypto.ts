@@ -39,7 +39,8 @@ class Hash {
 }
 
 export const createHash = (name: string): Hash => new Hash(hashNamed(name).create());
-export const createHmac = (name: string, key: Data): Hash => new Hash(hmac.create(hashNamed(name), bytesOf(key)));
+export const createHmac = (name: string, key: Data, options?: { encoding?: string }): Hash =>
+  new Hash(hmac.create(hashNamed(name), bytesOf(key, options?.encoding)));
 export const hash = (name: string, data: Data, encoding = "hex"): string | Buffer =>
   createHash(name).update(data).digest(encoding);
 

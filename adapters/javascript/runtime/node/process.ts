@@ -29,18 +29,22 @@ export const emitWarning = (warning: unknown): void => console.warn(`${warning}`
 
 let isExiting = false;
 
-export function exit(code?: number | string): never {
+/** Calls the listeners for `exit`, once. */
+export function announceExit(code?: number | string): void {
   process.exitCode = code ?? process.exitCode;
-  if (!isExiting) {
-    isExiting = true;
-    try {
-      process.emit("exit", Number(process.exitCode ?? 0));
-    } catch (error) {
-      console.error(error);
-      process.exitCode = 1;
-    }
-  }
+  if (isExiting) return;
 
+  isExiting = true;
+  try {
+    process.emit("exit", Number(process.exitCode ?? 0));
+  } catch (error) {
+    console.error(error);
+    process.exitCode = 1;
+  }
+}
+
+export function exit(code?: number | string): never {
+  announceExit(code);
   const number = Number(process.exitCode ?? 0);
   exitWithCode(Number.isInteger(number) ? number & 0xff : 1);
 }

@@ -28,10 +28,16 @@ export interface Answer {
 
 export type Exchange = (hop: Hop, signal?: AbortSignal) => Promise<Answer>;
 
+/** These would check the content, or choose the authorities and the proxy. */
+const UNSUPPORTED_OPTIONS = ["integrity", "dispatcher"];
 const METHODS_WITH_BODY = new Set(["POST", "PUT", "PATCH"]);
 const BODY_HEADERS = ["content-encoding", "content-language", "content-length", "content-location", "content-type"];
 
 export async function fetchWith(exchange: Exchange, input: unknown, init?: RequestInit): Promise<Response> {
+  for (const name of UNSUPPORTED_OPTIONS) {
+    if (init && Reflect.get(init, name)) throw new TypeError(`the option ${name} of fetch is not supported: remove it`);
+  }
+
   const request = input instanceof Request && !init ? input : new Request(input, init);
   const signal = signalOf(request);
 

@@ -38,11 +38,12 @@ export class Headers {
   constructor(init?: HeadersInit) {
     if (init === undefined) return;
 
-    if (init instanceof Headers) {
+    // A proxy lacks the fields, and a subclass can have its own iterator.
+    if (#values in init && init.entries === entries && init[Symbol.iterator] === iterator) {
       init.#values.forEach((value, name) => this.#values.set(name, value));
       this.#cookies = init.#cookies?.slice();
     } else if (Symbol.iterator in init) {
-      for (const entry of init) {
+      for (const entry of init as Iterable<readonly string[]>) {
         if (entry.length !== 2) throw new TypeError("each header must be a pair of a name and a value");
         this.append(entry[0], entry[1]);
       }
@@ -121,3 +122,5 @@ export class Headers {
     return entries.sort((a, b) => (a[0] < b[0] ? -1 : Number(a[0] > b[0])));
   }
 }
+
+const { entries, [Symbol.iterator]: iterator } = Headers.prototype;

@@ -3,6 +3,7 @@
 // Its parser takes one step of a state machine for each character, which costs more than the rest of a request.
 
 import { URL, URLSearchParams } from "whatwg-url";
+import inner from "whatwg-url/lib/URL-impl.js";
 import machine, { type UrlRecord } from "whatwg-url/lib/url-state-machine.js";
 
 export { URL, URLSearchParams };
@@ -24,6 +25,17 @@ machine.basicURLParse = (input, options) => {
   const isPlain = !options?.url && !options?.encoding && !NEEDS_PARSER.test(input);
   return (isPlain && (absolute(input) ?? relative(input, options?.baseURL))) || parse(input, options);
 };
+
+// Applications recognize an invalid address by the code of Node.js.
+inner.implementation = new Proxy(inner.implementation, {
+  construct(Implementation, values) {
+    try {
+      return new Implementation(...values);
+    } catch (error) {
+      throw Object.assign(error as Error, { code: "ERR_INVALID_URL", input: values[1][0] });
+    }
+  },
+});
 
 function absolute(input: string): UrlRecord | undefined {
   const match = ABSOLUTE.exec(input);

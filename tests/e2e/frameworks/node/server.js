@@ -4,7 +4,7 @@ let assets = 0;
 
 http
   .createServer((request, response) => {
-    if (request.url.startsWith("/assets/")) {
+    if (request.url.startsWith("/_nuxt/")) {
       response.setHeader("Cache-Control", request.url.includes("mine") ? "private" : "public, max-age=31536000, immutable");
       response.end(`asset ${++assets}`);
     } else {

@@ -56,8 +56,9 @@ class HashBase extends LazyTransform {
 }
 
 class HmacBase extends HashBase {
-  override [INIT](name: string, key: unknown): void {
-    this._hasher = engine.hmac(hashName(name), keyBytes(key));
+  override [INIT](name: string, key: unknown, options?: Loose): void {
+    const bytes = typeof key === "string" ? bytesOf(key, options?.encoding) : keyBytes(key);
+    this._hasher = engine.hmac(hashName(name), bytes);
   }
 }
 

@@ -138,7 +138,7 @@ const crypto = {
   Hmac,
   KeyObject,
   createHash: (name: string): object => new Hash(name),
-  createHmac: (name: string, key: unknown): object => new Hmac(name, key),
+  createHmac: (name: string, key: unknown, options?: object): object => new Hmac(name, key, options),
   createCipheriv: (...values: unknown[]): object => new Cipher("encrypt", ...values),
   createDecipheriv: (...values: unknown[]): object => new Cipher("decrypt", ...values),
   createSecretKey,

@@ -1,7 +1,8 @@
 // The calls of the file system that the module node:fs of jco-std expects from its host.
 
 import { absolute, Buffer, engine, hostPath, realPath, systemError, unavailable, warnOnce } from "../../core/index.ts";
-import { copy, makeFolders, remove } from "./trees.ts";
+import { numberOf, privateMode, setMode, setModeAt } from "./modes.ts";
+import { copy, makeFolder, makeFolders, remove } from "./trees.ts";
 
 type Tagged = { tag: string; val: Loose };
 type StatOptions = { bigint: boolean; throwIfNoEntry?: boolean };
@@ -41,9 +42,11 @@ export const truncate = (path: Tagged, length: number): void => withFile(path, "
 export const utimes = (path: Tagged, read: number, changed: number): void =>
   withFile(path, "r+", (fd) => futimes(fd, read, changed));
 
-// A task has no users and no permissions.
-export const [chmod, chown, lchown] = [access, access, access];
-export const [fchmod, fchown] = [(): void => {}, (): void => {}];
+export const chmod = (path: Tagged, mode: Tagged): void => at("chmod", path, (it) => setModeAt(it, numberOf(mode.val)));
+export const fchmod = (fd: number, mode: Tagged): void => attempt("fchmod", () => setMode(fd, numberOf(mode.val)));
+
+// A task has no users.
+export const [chown, lchown, fchown] = [access, access, (): void => {}];
 export const [fdatasync, lutimes] = [fsync, utimes];
 export const glob = unavailable("fs.glob", "use the package glob");
 
@@ -54,8 +57,16 @@ export function statfs(_path: Tagged, wantsBigInts: boolean): object {
   return Object.fromEntries(facts.map(([name, value]) => [name, { val: wantsBigInts ? BigInt(value) : value }]));
 }
 
-export function open(path: Tagged, flags: Tagged): number {
-  const fd = at("open", path, (it) => engine.open(it, flagsOf(flags.val)));
+export function open(path: Tagged, flags: Tagged, given?: Tagged): number {
+  const fd = at("open", path, (it) => {
+    const number = flagsOf(flags.val);
+    const mode = number & CREATE ? privateMode(given) : undefined;
+    const isNew = mode !== undefined && !engine.kind(it);
+
+    const opened = engine.open(it, number);
+    if (isNew) setMode(opened, given ? mode : mode & 0o666);
+    return opened;
+  });
   pathsOfFiles[fd] = path;
   return fd;
 }
@@ -93,12 +104,12 @@ export function readFile(file: Tagged, { flag = "r" }): Uint8Array {
   });
 }
 
-export function writeFile(file: Tagged, data: Uint8Array, { flag = "w", flush = false }): void {
-  withFile(file, flag, (fd) => (write(fd, data), flush && fsync(fd)));
+export function writeFile(file: Tagged, data: Uint8Array, { flag = "w", flush = false, mode }: Loose): void {
+  withFile(file, flag, (fd) => (write(fd, data), flush && fsync(fd)), mode);
 }
 
-export function appendFile(file: Tagged, data: Uint8Array, { flag = "a", flush = false }): void {
-  writeFile(file, data, { flag, flush });
+export function appendFile(file: Tagged, data: Uint8Array, { flag = "a", flush, mode }: Loose): void {
+  writeFile(file, data, { flag, flush, mode });
 }
 
 export function copyFile(from: Tagged, to: Tagged, mode: number): void {
@@ -108,13 +119,13 @@ export function copyFile(from: Tagged, to: Tagged, mode: number): void {
 export const cp = (from: Tagged, to: Tagged, options: Loose): void => at("cp", from, (a, b) => copy(a, b, options), to);
 export const rm = (path: Tagged, options: Loose): void => at("rm", path, (it) => remove(it, options));
 
-export function mkdir(path: Tagged, { recursive }: Loose): string | undefined {
-  return at("mkdir", path, (it) => (recursive ? makeFolders(it) : void engine.makeFolder(it)));
+export function mkdir(path: Tagged, { recursive, mode }: Loose): string | undefined {
+  return at("mkdir", path, (it) => (recursive ? makeFolders : makeFolder)(it, privateMode(mode)));
 }
 
 export function mkdtemp(prefix: string): string {
   const path = prefix + engine.random(3).toHex();
-  at("mkdtemp", { tag: "text", val: path }, engine.makeFolder);
+  at("mkdtemp", { tag: "text", val: path }, (it) => makeFolder(it, 0o700));
   return path;
 }
 
@@ -173,10 +184,10 @@ function statsOf([fileType, size, atimeMs, mtimeMs]: FileFacts, path: Tagged, { 
 }
 
 /** Takes a path, or the choice between a path and a descriptor. */
-function withFile<T>(file: Tagged, flag: string, use: (fd: number) => T): T {
+function withFile<T>(file: Tagged, flag: string, use: (fd: number) => T, mode?: Tagged): T {
   if (file.tag === "descriptor") return use(file.val);
 
-  const fd = open(file.tag === "path" ? file.val : file, { tag: "symbolic", val: flag });
+  const fd = open(file.tag === "path" ? file.val : file, { tag: "symbolic", val: flag }, mode);
   try {
     return use(fd);
   } finally {

@@ -1,7 +1,7 @@
 // The module node:fs: that of jco-std, on `calls.ts`.
 
 import ofLibrary from "@bytecodealliance/jco-std/wasi/0.2.x/node/24.x.x/fs";
-import { nextTick } from "../../core/index.ts";
+import { nextTick, unavailable } from "../../core/index.ts";
 import { ReadStream, WriteStream } from "./streams.ts";
 import { unwatchFile, watch, watchEvents, watchFile } from "./watch.ts";
 
@@ -15,6 +15,12 @@ fs.exists = (path: unknown, callback: Callback): void => nextTick(callback, fs.e
 fs.exists[PROMISIFIED] = async (path: unknown): Promise<boolean> => fs.existsSync(path);
 fs.rmdirSync = (path: unknown, options?: Loose): void =>
   options?.recursive ? fs.rmSync(path, options) : library.rmdirSync(path);
+
+// WASI does not report when a file was created. An assignment is that of the constructor.
+for (const name of ["birthtime", "birthtimeMs", "birthtimeNs"]) {
+  const get = unavailable(`the ${name} of a file`, "use mtime, or store the time yourself");
+  Object.defineProperty(library.Stats.prototype, name, { get, set() {} });
+}
 
 fs.openAsBlob = async (path: unknown, options?: object): Promise<Blob> => new Blob([fs.readFileSync(path)], options);
 

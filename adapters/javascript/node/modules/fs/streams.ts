@@ -10,6 +10,7 @@ interface OnFile {
   path: unknown;
   fd: number | null;
   flags: string | number;
+  mode?: number;
   /** Where the next read or write begins, or nothing for the position of the file. */
   pos: number | undefined;
   autoClose: boolean;
@@ -104,6 +105,7 @@ function adopt(stream: OnFile, path: unknown, given: Loose, flags: string): Loos
     path,
     fd,
     flags: options.flags ?? flags,
+    mode: options.mode,
     pos: options.start,
     autoClose: options.autoClose !== false,
   });
@@ -113,7 +115,7 @@ function adopt(stream: OnFile, path: unknown, given: Loose, flags: string): Loos
 function open(this: OnFile & Readable, done: Done): void {
   if (this.fd !== null) return done();
 
-  builtin("fs").open(this.path, this.flags, (error: Error | null, fd: number) => {
+  builtin("fs").open(this.path, this.flags, this.mode ?? 0o666, (error: Error | null, fd: number) => {
     if (error) return done(error);
     this.fd = fd;
     done();

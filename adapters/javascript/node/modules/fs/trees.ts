@@ -2,17 +2,23 @@
 
 import { engine } from "../../core/index.ts";
 import { dirname } from "../../resolver.mjs";
+import { setModeAt } from "./modes.ts";
 
 /** The flags to write, create and truncate. */
 const REPLACING = 0o1101;
 
+export function makeFolder(path: string, mode?: number): undefined {
+  engine.makeFolder(path);
+  if (mode !== undefined) setModeAt(path, mode);
+}
+
 /** Returns the first folder that it has created. */
-export function makeFolders(given: string): string | undefined {
+export function makeFolders(given: string, mode?: number): string | undefined {
   const path = given.replace(/(?<=.)\/$/, "");
   if (engine.kind(path) === "directory" || path === "/") return undefined;
 
-  const first = engine.kind(dirname(path)) ? undefined : makeFolders(dirname(path));
-  engine.makeFolder(path);
+  const first = engine.kind(dirname(path)) ? undefined : makeFolders(dirname(path), mode);
+  makeFolder(path, mode);
   return first ?? path;
 }
 
@@ -34,7 +40,7 @@ export function remove(path: string, options: { force: boolean; recursive: boole
 export function copy(
   from: string,
   to: string,
-  options: { force: boolean; recursive: boolean; errorOnExist: boolean },
+  options: { force: boolean; recursive: boolean; errorOnExist: boolean; preserveTimestamps: boolean },
 ): void {
   if (`${to}/`.startsWith(`${from}/`)) throw failure("EINVAL");
 
@@ -44,16 +50,17 @@ export function copy(
     for (const [name] of engine.readFolder(from)) copy(`${from}/${name}`, `${to}/${name}`, options);
   } else if (options.force || !engine.kind(to)) {
     makeFolders(dirname(to));
-    writeWhole(to, engine.readFile(from));
+    writeWhole(to, engine.readFile(from), options.preserveTimestamps ? engine.stat(from) : undefined);
   } else if (options.errorOnExist) {
     throw failure("EEXIST");
   }
 }
 
-function writeWhole(path: string, content: Uint8Array): void {
+function writeWhole(path: string, content: Uint8Array, times?: FileFacts): void {
   const fd = engine.open(path, REPLACING);
   try {
     engine.writeAt(fd, content, undefined);
+    if (times) engine.setTimes(fd, times[2] / 1e3, times[3] / 1e3);
   } finally {
     engine.closeFile(fd);
   }

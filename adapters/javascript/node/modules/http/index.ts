@@ -13,6 +13,10 @@ import { METHODS, STATUS_CODES } from "./statuses.ts";
 
 /** Servers of Node.js close an idle connection after 5 seconds. */
 const GLOBAL_AGENT = { keepAlive: true, timeout: 4000 };
+const CHECKS =
+  "servername rejectUnauthorized ca checkServerIdentity cert pfx ciphers crl ecdhCurve minVersion secureOptions sigalgs".split(
+    " ",
+  );
 const NO_TLS_SERVER = unavailable("a server with TLS", "serve plain HTTP, and give the service a route");
 
 class SecureAgentBase extends AgentBase {
@@ -24,7 +28,8 @@ class SecureAgentBase extends AgentBase {
 
   /** A connection that was checked in one way must not serve a request that asks for another. */
   override getName(options: Loose = {}): string {
-    return `${super.getName(options)}${options.servername}:${options.rejectUnauthorized}:${options.ca}`;
+    const context = options.secureContext?.options;
+    return super.getName(options) + CHECKS.map((name) => `${context?.[name] ?? options[name]}`).join(":");
   }
 
   override createConnection(options: Loose): Loose {

@@ -1,8 +1,8 @@
 // Splits the bytes of a connection into messages of HTTP/1. The engine parses their heads.
 
-import { Buffer, coded, engine } from "../../core/index.ts";
+import { Buffer, coded, engine, valuesOf } from "../../core/index.ts";
 
-export const HEAD_BYTES_MAX = 16 << 10;
+export const HEAD_BYTES_MAX = Number(valuesOf("--max-http-header-size").at(-1) ?? 16 << 10);
 
 /** The length of a body, or how its end is found. After `upgrade`, the bytes belong to another protocol. */
 export type Framing = number | "chunked" | "until close" | "upgrade";

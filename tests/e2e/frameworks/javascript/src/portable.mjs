@@ -141,6 +141,11 @@ async function node() {
     await once(emitter, "done"),
     await Readable.from(["a", "b"]).toArray(),
     path.join("/a", "../b", "c.txt"),
+    /a(\d+)/.test("a42") && RegExp.$1,
+    [0, -0.0004, 1.0005, 999.9999, -1234567.891, 1e21, NaN, 10n ** 20n].map((it) => it.toLocaleString()),
+    new Date(2026, 0, 9, 0, 5).toLocaleString().replace("\u202f", " "),
+    ["b", "Ä", "a", "B"].sort((a, b) => a.localeCompare(b)),
+    [URL.name, Buffer.name, createHmac("sha256", "00ff", { encoding: "hex" }).digest("hex")],
     format("%s %d", "a", 1, { b: [new Map([[1, 2n]])] }),
   ];
 }
