@@ -17,6 +17,7 @@ module Minicloud
         finish(&)
         @is_last = false
         code = report(@error)
+        Buffers.flush
         # A write has usually ended after one step.
         Thread.pass
         exit!(code)
@@ -27,6 +28,13 @@ module Minicloud
       def idle
         Host.tell('ready') if @is_last && !Object.const_defined?(:Rack)
         @is_last = false
+      end
+
+      # For a server, whose instance the node ends.
+      #: () -> void
+      def run_exit_handlers
+        finish { nil }
+        report(@error)
       end
 
       #: (Proc) -> Proc

@@ -51,11 +51,7 @@ module Minicloud
         Dir.chdir(folder) unless folder.empty?
         $LOAD_PATH.unshift(*ENV.fetch('RUBYLIB', '').split(':'))
         Interpreter.options(ENV['RUBYOPT'].split) if ENV['RUBYOPT']
-
-        zone = ENV.fetch('TZ', '')
-        return if zone.match?(%r{\A:?(Etc/)?(UTC0?|GMT0?)?\z})
-
-        Minicloud.note("TZ=#{zone} has no effect on Ruby, whose local time is UTC: use the gems tzinfo and tzinfo-data")
+        Zone.check_variable
       end
 
       #: (?String?, *String) -> void

@@ -8,10 +8,13 @@ module Minicloud
   module Rack
     # Further requests wait. Ruby reserves the stacks for 32 fibers at a time, and the application may need some.
     THREADS_MAX = 24 #: Integer
+    # A server that stops runs its exit handlers after this time without a request.
+    DRAIN_LINGER_SECONDS = 0.3 #: Float
 
     @queue = Queue.new
     @threads = 0
     @busy = 0
+    @answered = 0
 
     class << self
       # Does not return. The node stops a server by ending its instance, after the last request.
@@ -22,9 +25,15 @@ module Minicloud
 
         @application = application
         @limit = (threads || THREADS_MAX).clamp(1, THREADS_MAX)
-        Lifetime.trap('TERM', 'IGNORE')
+        signals = Queue.new
+        Lifetime.trap('TERM', ->(signal) { signals << signal })
+        Buffers.disable
         Host.serve(number)
         accept
+
+        signals.pop
+        drain
+        Lifetime.run_exit_handlers
         loop { Thread.stop }
       end
 
@@ -42,6 +51,15 @@ module Minicloud
       def stop = nil
 
       private
+
+      #: () -> void
+      def drain
+        loop do
+          before = @answered
+          sleep(DRAIN_LINGER_SECONDS)
+          break if @busy.zero? && @answered == before
+        end
+      end
 
       #: () -> void
       def accept
@@ -75,6 +93,7 @@ module Minicloud
         response.rescue_from(e)
       ensure
         request.close
+        @answered += 1
         accept if (@busy -= 1) == @limit - 1
       end
     end

@@ -1,6 +1,7 @@
 # frozen_string_literal: true
 
 require 'socket'
+require_relative 'certificate_store'
 
 module OpenSSL
   # The client side of TLS, which the node performs. The OpenSSL of ruby.wasm has only the cryptography.
@@ -25,15 +26,19 @@ module OpenSSL
     # The settings of a connection.
     class SSLContext
       DEFAULT_PARAMS = { verify_mode: VERIFY_PEER, verify_hostname: true, options: 0 }.freeze #: Hash[Symbol, Object]
-      DEFAULT_CERT_STORE = X509::Store.new #: X509::Store
+      DEFAULT_CERT_STORE = X509::Store.new.tap(&:set_default_paths) #: X509::Store
+      # The parts of a list of ciphers that leave all those of the node.
+      LOOSE_CIPHERS = /\A(ALL|DEFAULT|HIGH|MEDIUM|@SECLEVEL=[0-2]|@STRENGTH|
+                          [!-](a?NULL|eNULL|ADH|EXP(ORT)?|LOW|MD5|RC4|3?DES|SSLv2))\z/x #: Regexp
 
       attr_accessor :verify_mode, :verify_hostname, :ca_file, :ca_path, :cert_store, :cert, :key, :verify_callback
-      # The node chooses these.
+      # The node chooses these. A value that is stricter than its choice raises an error.
       attr_accessor :alpn_protocols, :ciphers, :extra_chain_cert, :max_version, :min_version, :options,
                     :session_cache_mode, :ssl_timeout, :ssl_version, :timeout, :verify_depth
 
       #: (?Symbol?) -> void
-      def initialize(_version = nil)
+      def initialize(version = nil)
+        @version = version
         @options = 0
       end
 
@@ -49,11 +54,36 @@ module OpenSSL
       #: () -> [String, String]
       def trust
         raise SSLError, 'a task has no client certificates' if cert || key
+
+        check_strictness
         return ['none', ''] if verify_mode.to_i.nobits?(VERIFY_PEER)
         raise SSLError, 'verify_callback is not supported in a task: use ca_file' if verify_callback
+        raise SSLError, 'verify_depth is not supported in a task: remove it' if verify_depth
+        raise SSLError, 'a task cannot check lists of revoked certificates: remove that flag' if cert_store&.minicloud_revokes?
 
         own = [*X509::Store.read(ca_file, ca_path), *cert_store&.minicloud_certificates]
-        own.empty? ? ['node', ''] : ['full', own.join("\n")]
+        own += X509::Store.read(*ENV.values_at('SSL_CERT_FILE', 'SSL_CERT_DIR')) if own.empty? && usual_roots?
+        return ['full', own.join("\n")] unless own.empty?
+        return ['node', ''] if usual_roots?
+
+        raise SSLError, 'certificate verify failed: no authority is trusted, so call set_default_paths or add a certificate'
+      end
+
+      private
+
+      #: () -> void
+      def check_strictness
+        versions = [min_version, ssl_version, @version].map(&:to_s)
+        raise SSLError, 'a task cannot require TLS 1.3: allow TLS 1.2' if versions.any?(/1_3|\A#{TLS1_3_VERSION}\z/o)
+        return if [*ciphers].join(':').split(/[:, ]+/).all?(LOOSE_CIPHERS)
+
+        raise SSLError, 'a task cannot restrict the ciphers, which are modern: remove that setting'
+      end
+
+      #: () -> bool
+      def usual_roots?
+        paths = [*ca_file, *ca_path]
+        paths.any? { X509::Store.of_system?(_1) } || (cert_store ? cert_store.minicloud_usual? : paths.empty?)
       end
     end
 
@@ -145,27 +175,6 @@ module OpenSSL
 
       #: (String) -> StandardError
       def failure(name) = super.then { _1.instance_of?(IOError) ? SSLError.new(name) : _1 }
-    end
-  end
-
-  module X509
-    # It remembers its certificates, which OpenSSL would not give back.
-    class Store
-      #: (String?, String?) -> Array[String]
-      def self.read(file, folder)
-        # A task has the roots of its node in place of those of a system.
-        paths = [*file, *(folder && Dir["#{folder}/*"])].map(&:to_s).reject { _1.start_with?('/etc/ssl/') && !File.exist?(_1) }
-        paths.map { File.read(_1) }
-      end
-
-      #: () -> Array[String]
-      def minicloud_certificates = @minicloud_certificates ||= []
-
-      prepend(Module.new do
-        define_method(:add_cert) { |it| super(it).tap { minicloud_certificates << it.to_pem } }
-        define_method(:add_file) { |it| super(it).tap { minicloud_certificates.concat(Store.read(it, nil)) } }
-        define_method(:add_path) { |it| super(it).tap { minicloud_certificates.concat(Store.read(nil, it)) } }
-      end)
     end
   end
 end

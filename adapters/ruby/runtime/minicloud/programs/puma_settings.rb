@@ -1,14 +1,12 @@
 # frozen_string_literal: true
 
+require_relative '../keys'
+
 module Minicloud
   module Program
     # Evaluates a file such as config/puma.rb.
     class PumaSettings
-      # These concern the processes and connections that the node manages.
-      IGNORED = %i[after_worker_fork before_fork before_worker_fork before_worker_shutdown early_hints first_data_timeout
-                   fork_worker nakayoshi_fork on_worker_fork on_worker_shutdown persistent_timeout pidfile plugin
-                   preload_app! prune_bundler quiet silence_single_worker_warning state_path tag
-                   worker_shutdown_timeout worker_timeout workers].freeze #: Array[Symbol]
+      KEYS = Keys.new('puma', File.read("#{__dir__}/puma.keys")) #: Keys
 
       #: (Server, String?, String) -> void
       def self.read(server, path, environment)
@@ -16,7 +14,7 @@ module Minicloud
         return if path.nil? || path == '-'
 
         abort "puma: #{path} does not exist" unless File.file?(path)
-        new(server).instance_eval(File.read(path, encoding: 'BOM|UTF-8'), path)
+        new(server).load(path)
       end
 
       #: (Server) -> void
@@ -25,13 +23,19 @@ module Minicloud
       end
 
       #: (Integer | String, ?String?) -> void
-      def port(number, _host = nil) = @server.port = Integer(number)
+      def port(number, host = nil) = bind("tcp://#{host}:#{Integer(number)}")
 
       #: (Integer | String, ?(Integer | String)) -> void
       def threads(least, most = least) = @server.threads = Integer(most)
 
       #: (String) -> void
-      def bind(address) = @server.bind(address)
+      def bind(address)
+        before = @server.port
+        @server.bind(address)
+        return if [nil, @server.port].include?(before) || @server.port_of_command?
+
+        KEYS.refuse('bind', "bind '#{address}'", 'a server in a task has one port')
+      end
 
       #: (String | Symbol) -> void
       def environment(name) = @server.environment = name.to_s
@@ -51,16 +55,29 @@ module Minicloud
       alias on_booted on_worker_boot
       alias after_booted on_worker_boot
 
-      #: (*Object) -> bot
-      def ssl_bind(*) = abort('puma cannot serve TLS in a task: bind to a plain port, and give the service a route')
+      #: (*Object) { (Integer) -> void } -> void
+      def on_worker_shutdown(*, &block) = at_exit { block.call(0) }
+      alias before_worker_shutdown on_worker_shutdown
+      alias on_stopped on_worker_shutdown
+      alias after_stopped on_worker_shutdown
 
-      #: (Symbol, *Object) -> void
-      def method_missing(name, *)
-        Minicloud.note("the setting #{name} of Puma has no effect, because the node is the server") unless IGNORED.include?(name)
+      #: (String) -> void
+      def load(path) = instance_eval(File.read(path, encoding: 'BOM|UTF-8'), path)
+
+      #: () -> void
+      def clear_binds! = @server.port = nil
+
+      # The only harmless one restarts the server when a file changes.
+      #: (String | Symbol) -> void
+      def plugin(name)
+        KEYS.refuse('plugin', "plugin :#{name}", 'run its work as a service of its own') unless name.to_s == 'tmp_restart'
       end
 
+      #: (Symbol, *Object) -> void
+      def method_missing(name, *) = KEYS.check(name.to_s)
+
       #: (Symbol, bool) -> bool
-      def respond_to_missing?(name, _all) = IGNORED.include?(name)
+      def respond_to_missing?(_name, _all) = false
     end
   end
 end

@@ -103,6 +103,11 @@ show(:slow_server) do
   server = TCPServer.new('127.0.0.1', 0)
   Net::HTTP.start('127.0.0.1', server.addr[1], read_timeout: 0.05) { _1.post('/', '', 'content-type' => 'a/b') }
 end
+show(:append) do
+  path = "/tmp/append-#{rand(1 << 30)}"
+  File.write(path, 'one')
+  File.open(path, 'a+') { [_1.read, _1.tap(&:rewind).write('two'), _1.tap(&:rewind).read] }.tap { File.delete(path) }
+end
 show(:process) { `no-such-program` }
 show(:signal) { Queue.new.tap { |got| trap('USR1') { got << _1 } && Process.kill('USR1', Process.pid) }.pop }
 exit 0
