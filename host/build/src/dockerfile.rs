@@ -143,6 +143,7 @@ impl Evaluator<'_, '_> {
         {
             stage.process.env.entry("HOME".to_owned()).or_insert(home);
         }
+        stage.process.accept(&self.options.skip);
         self.finish_go(&mut stage);
         self.recipe.stage = stage;
     }

@@ -56,6 +56,10 @@ fn programs_end_as_in_node_and_name_what_is_missing() {
         "exports.apps = [{ script: 'say.js', args: `'a b'`, env: { MODE: 1 }, env_live: { MODE: 'live' } }];",
     );
     shop.write(
+        "computed.config.js",
+        "exports.apps = [{ script: 'say.js', ['cron' + '_restart']: '0 0 * * *' }];",
+    );
+    shop.write(
         "pm2.json",
         "// A comment\n{ script: 'say.js', args: ['c'], }",
     );
@@ -90,8 +94,45 @@ fn programs_end_as_in_node_and_name_what_is_missing() {
         ),
         (
             "node -e '(1000).toLocaleString(`ja`)'",
-            0,
+            1,
             "lacks the locale ja",
+        ),
+        (
+            "env LANG=de_DE.UTF-8 node -e 'console.log((1e3).toLocaleString())'",
+            0,
+            "1.000",
+        ),
+        (
+            "node -e '`ö`.localeCompare(`z`, `sv`)'",
+            1,
+            "in the order of 'sv'",
+        ),
+        (
+            "node -e 'require(`fs`).statSync(`.`).birthtime'",
+            1,
+            "birthtime of a file",
+        ),
+        ("env TZ=Europe/Bonn node -e 0", 1, "unknown time zone"),
+        (
+            "env TZ=Europe/Berlin node -e 'const { DatabaseSync } = require(`node:sqlite`); \
+             console.log(new DatabaseSync(`:memory:`).prepare(`SELECT datetime(0, ?, ?) AS t`).get(`unixepoch`, `localtime`).t)'",
+            0,
+            "1970-01-01 01:00:00",
+        ),
+        (
+            "node --max-http-header-size=99 -e 'console.log(require(`http`).maxHeaderSize)'",
+            0,
+            "99",
+        ),
+        (
+            "pm2-runtime computed.config.js",
+            1,
+            "add 'pm2:cron_restart' to 'skip'",
+        ),
+        (
+            "env MINICLOUD_SKIP=pm2:cron_restart pm2-runtime computed.config.js",
+            0,
+            "undefined",
         ),
         ("pm2-runtime pm2.config.js --env live", 0, "live a b"),
         ("pm2-runtime pm2.config.js --env test", 0, "lack env_test"),
@@ -102,6 +143,41 @@ fn programs_end_as_in_node_and_name_what_is_missing() {
         assert_eq!(exit, Some(code), "{command}: {printed}");
         assert_contains(&printed, text);
     }
+}
+
+#[test]
+#[ignore = "compiles an interpreter; cargo xtask test --full runs it"]
+fn files_have_their_modes_and_a_full_disk_its_code() {
+    let Some(shop) = project() else { return };
+    shop.write(
+        "modes.js",
+        "const fs = require('fs');
+         process.chdir(process.argv[2]);
+         fs.writeFileSync('key', '', { mode: 0o600 });
+         fs.writeFileSync('plain', '');
+         fs.writeFileSync('plain', '', { mode: 0o600 });
+         fs.mkdirSync('a/b', { recursive: true, mode: 0o700 });
+         fs.appendFileSync('script', '');
+         fs.chmodSync('script', '750');
+         fs.createWriteStream('stream', { mode: 0o640 }).end(() => (process.umask(0o077), fs.writeFileSync('masked', '')));",
+    );
+    shop.ok("build -t app .");
+
+    shop.shell("umask 022; mkdir ../native ../task; node modes.js ../native");
+    let mounted = crate::support::quote(format!(
+        "type=bind,source={},target=/out",
+        shop.folder.with_file_name("task").display()
+    ));
+    shop.ok(&format!(
+        "run --rm --mount {mounted} app node modes.js /out"
+    ));
+    let modes = |folder: &str| shop.shell(&format!("cd ../{folder}; stat -c '%n %a' * a/b"));
+    assert_eq!(modes("task"), modes("native"));
+
+    let small = "--mount type=tmpfs,target=/small,tmpfs-size=1m";
+    let write = "require(`fs`).writeFileSync(`/small/a`, Buffer.alloc(2e6), { mode: 0o600 })";
+    let printed = shop.refused(&format!("run --rm {small} app node -e '{write}'"));
+    assert_contains(&printed, "ENOSPC");
 }
 
 /// This is the quick test of the subject. With an empty cache, it takes a minute to compile the interpreter.
@@ -210,15 +286,27 @@ fn a_server_is_updated_under_load_and_wakes() {
         "services: {web: {build: ., x-routes: [shop.localhost], environment: {VERSION: one}, \
          deploy: {update_config: {order: start-first}}}}",
     );
+    for name in ["a", "key", "mine"] {
+        shop.write(&format!(".output/public/_nuxt/{name}.js"), "");
+    }
     shop.ok("compose up -d");
     shop.site.serving(&["shop.localhost"]);
     let visitor = shop.site.visitor(0, HTTPS_PORT);
     assert_eq!(visitor.get("shop.localhost/a"), "/a of one");
 
-    // The node repeats only the assets that are the same for all visitors.
-    for (name, count) in [("a", 1), ("a", 1), ("mine", 2), ("mine", 3)] {
-        let answer = visitor.get(&format!("shop.localhost/assets/{name}.js"));
-        assert_eq!(answer, format!("asset {count}"));
+    // The node repeats only the assets that a framework has built, and that are the same for all visitors.
+    for (request, count) in [
+        ("a.js", 1),
+        ("a.js", 1),
+        ("mine.js", 2),
+        ("mine.js", 3),
+        ("upload.png", 4),
+        ("upload.png", 5),
+        ("key.js -H x-api-key:1", 6),
+        ("key.js", 7),
+    ] {
+        let answer = visitor.get(&format!("shop.localhost/_nuxt/{request}"));
+        assert_eq!(answer, format!("asset {count}"), "{request}");
     }
 
     shop.under_load(|| drop(shop.ok("service update --env-add VERSION=two shop_web")));
@@ -296,8 +384,8 @@ fn a_client_checks_a_tls_server_and_accepts_its_abrupt_end() {
     );
     shop.write(
         "client.js",
-        "const [host, port, file] = process.argv.slice(2);
-         const socket = require('tls').connect({ host, port, ca: file && require('fs').readFileSync(file) });
+        "const [host, port, file, more = ''] = process.argv.slice(2);
+         const socket = require('tls').connect({ host, port, ca: file && require('fs').readFileSync(file), ...eval(`({${more}})`) });
          socket.on('data', (data) => console.log(`${data}`)).on('end', () => console.log('the end'));",
     );
     shop.ok("build -t app .");
@@ -306,6 +394,23 @@ fn a_client_checks_a_tls_server_and_accepts_its_abrupt_end() {
     let printed = shop.ok(&format!("{client} authority.txt"));
     assert_contains(&printed, "hello\nthe end");
     assert_contains(&shop.refused(&client), "UNABLE_TO_VERIFY_LEAF_SIGNATURE");
+
+    let with = |option: &str| format!("{client} authority.txt '{option}'");
+    shop.ok(&with("checkServerIdentity: (host, it) => require(`tls`).checkServerIdentity(host, it), ciphers: `HIGH:!MD5`"));
+    for (option, message) in [
+        (
+            "checkServerIdentity: () => new Error(`a stranger`)",
+            "a stranger",
+        ),
+        (
+            "checkServerIdentity: (_, it) => { try { it.raw } catch {} }",
+            "certificate is not available",
+        ),
+        ("minVersion: `TLSv1.3`", "option minVersion"),
+        ("crl: `list`", "option crl"),
+    ] {
+        assert_contains(&shop.refused(&with(option)), message);
+    }
 }
 
 #[test]

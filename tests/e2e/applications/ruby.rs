@@ -28,6 +28,18 @@ fn the_check_follows_the_gemfile_and_names_what_cannot_run() {
     );
     assert_contains(&notes, "asks for Ruby 3.3, and runs on 4.0");
 
+    shop.replace(
+        "config/puma.rb",
+        "threads 0, 5",
+        "http_content_length_limit 9",
+    );
+    shop.replace("compose.yml", "VERSION: one", "TZ: CET");
+    let obstacles = shop.refused("compose check");
+    assert_contains(&obstacles, "add 'puma:http_content_length_limit' to 'skip'");
+    assert_contains(&obstacles, "does not support TZ");
+    shop.replace("config/puma.rb", "http_content_length_limit 9", "workers 2");
+    shop.write("compose.yml", COMPOSE);
+
     // The real Bundler accepts the source, and the build accepts its lock file, also from Windows.
     shop.write(
         "Gemfile",
@@ -97,9 +109,54 @@ fn a_program_prints_what_it_prints_on_linux() {
         "LoadError",
     );
     assert_contains(
-        &shop.ok("run --rm -e TZ=Asia/Tokyo app ruby -e 1"),
-        "has no effect",
+        &shop.refused("run --rm -e TZ=Asia/Tokyo app ruby -e 1"),
+        "does not support TZ",
     );
+
+    let trust = |settings: &str| {
+        let context = "c = OpenSSL::SSL::SSLContext.new";
+        format!("run --rm app ruby -ropenssl -e '{context}; c.set_params({settings}); p c.trust'")
+    };
+    assert_contains(
+        &shop.ok(&trust("min_version: :TLS1_2, ciphers: \"HIGH:!MD5\"")),
+        "node",
+    );
+    for (command, message) in [
+        (
+            trust("min_version: OpenSSL::SSL::TLS1_3_VERSION"),
+            "TLS 1.3",
+        ),
+        (
+            trust("ciphers: \"AES256-GCM-SHA384\""),
+            "restrict the ciphers",
+        ),
+        (
+            trust("cert_store: OpenSSL::X509::Store.new"),
+            "no authority",
+        ),
+        (trust("ca_file: \"/etc/ssl/own.pem\""), "No such file"),
+        (
+            "run --rm app ruby -e 'ENV[\"TZ\"] = \"CET\"'".to_owned(),
+            "does not support TZ",
+        ),
+        (
+            "run --rm app puma -b tcp://127.0.0.1:80".to_owned(),
+            "'puma:bind'",
+        ),
+        (
+            "run --rm app sh -c 'echo plugin :queue > c; puma -C c'".to_owned(),
+            "'puma:plugin'",
+        ),
+        (
+            "run --rm app sh -c 'echo new_limit 1 > c; puma -C c'".to_owned(),
+            "'puma:new_limit'",
+        ),
+    ] {
+        assert_contains(&shop.refused(&command), message);
+    }
+
+    let unclosed = "run --rm app sh -c 'ruby -e \"File.open(%(f), %(w)).write(%(kept))\"; cat f'";
+    assert_contains(&shop.ok(unclosed), "kept");
 }
 
 #[test]
@@ -190,4 +247,17 @@ fn without_a_dockerfile_a_worker_gets_its_signal() {
     let url = format!("http://{}:8001/", shop.site.cluster.nodes[0].ip);
     let at_once = format!("curl -s --noproxy '*' -Z --parallel-immediate {url} {url} {url}");
     assert_eq!(shop.shell(&at_once), "123");
+
+    // A file that stays open has no buffer that a stop could lose.
+    shop.write(
+        "config.ru",
+        "log = File.open('log', 'a'); at_exit { puts 'saved' }; run proc { log << 'x'; [200, {}, [File.read('log')]] }",
+    );
+    shop.ok("build -t app .");
+    shop.ok("service create --name log -p 8002:80 app puma");
+    assert_eq!(shop.site.cluster.nodes[0].http(8002, "/").unwrap().1, "x");
+    shop.ok("service update --force log");
+    wait_until("the server runs its exit handler", || {
+        shop.ok("service logs log").contains("saved")
+    });
 }

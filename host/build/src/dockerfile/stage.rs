@@ -2,7 +2,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use minicloud_shell::{Process, path};
+use minicloud_shell::{ALPINE_FILE, Process, path};
 
 use super::ruby::GEM_HOME;
 use crate::nginx;
@@ -128,6 +128,11 @@ impl Stage {
             let path = format!("/go/bin:/usr/local/go/bin:{PATH}");
             stage.process.env.insert("PATH".to_owned(), path);
             (stage.process.env).insert("GOPATH".to_owned(), "/go".to_owned());
+        }
+
+        if last.contains("alpine") {
+            let release = Entry::Memory(b"3\n".as_slice().into());
+            (stage.files.tree.insert(ALPINE_FILE, release)).expect("this is one small file");
         }
 
         let of_go = ["/go/bin", "/go/src"].iter().filter(|_| base == Base::Go);

@@ -100,7 +100,7 @@ impl fmt::Display for Place {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Place::WebAssembly => "inside WebAssembly",
-            Place::Machine => "on this machine, without install scripts",
+            Place::Machine => "on this machine, without the scripts of packages",
         })
     }
 }
@@ -146,6 +146,12 @@ pub fn classify(args: &[String]) -> Use {
 
     match &words[..] {
         [name, ..] if has(SYSTEM, name) => Use::System,
+        // Without its registry, a private package would come from a stranger.
+        ["npm" | "pnpm" | "yarn", "config", "set", key, ..]
+            if key.to_lowercase().contains("registry") =>
+        {
+            Use::Unknown
+        }
         [_, "--version" | "-V" | "-v"] | ["corepack", ..] => Use::Nothing(Vec::new()),
         [
             "python",

@@ -23,6 +23,8 @@ pub use compiler::{command, tools};
 
 /// Of several programs, the first of these is the command of the image.
 const SERVER_NAMES: [&str; 5] = ["server", "web", "api", "app", "main"];
+/// The package, and one that imports it.
+const SQLITE_IN_C: [&str; 2] = ["github.com/mattn/go-sqlite3", "gorm.io/driver/sqlite"];
 
 pub struct Go;
 
@@ -121,12 +123,44 @@ pub fn describe(plan: &mut Plan, recipe: &Recipe) {
 /// Returns the findings about the command of the service.
 pub fn survey(recipe: &Recipe, plan: &Plan) -> Findings {
     let stage = &recipe.stage;
-    rehearse(
+    let mut findings = rehearse(
         &stage.process,
         stage.files.clone(),
         plan.options.start.as_ref(),
     )
-    .findings
+    .findings;
+
+    let is_skipped = plan.options.skip.iter().any(|it| it == SQLITE_IN_C[0]);
+    for compilation in recipe
+        .compiled()
+        .values()
+        .filter(|it| it.build.has_cgo && !is_skipped)
+    {
+        if let Some(file) = importer_of_sqlite(&compilation.tree) {
+            findings.obstacle(format!(
+                "/{file} imports {0}, which needs cgo: use the image sqlite with github.com/tursodatabase/libsql-client-go; \
+                 if this program never loads it, add {0} to 'skip'",
+                SQLITE_IN_C[0]
+            ));
+        }
+    }
+    findings
+}
+
+/// Only the build asks Go which packages need cgo. This finds the most usual one without it.
+fn importer_of_sqlite(tree: &Tree) -> Option<&str> {
+    let mut files = tree.below("/").map(|(name, _)| name);
+    files.find(|name| {
+        let is_own =
+            name.ends_with(".go") && !name.ends_with("_test.go") && !name.contains("vendor/");
+        let imports = |text: String| {
+            !text.contains("//go:build")
+                && SQLITE_IN_C
+                    .iter()
+                    .any(|it| text.contains(&format!("\"{it}\"")))
+        };
+        is_own && tree.text(&format!("/{name}")).is_some_and(imports)
+    })
 }
 
 /// The first program is the code of the image, and the others are among its files.

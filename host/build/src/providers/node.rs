@@ -2,6 +2,7 @@
 //!
 //! The image has the files of that stage, and `guests/node` as its interpreter. `adapters/javascript` chooses the
 //! packages, and adds the modules of Node.js.
+mod addons;
 mod bytecode;
 mod programs;
 mod start;
@@ -16,7 +17,7 @@ use minicloud_shell::{Process, path};
 use serde::Deserialize;
 
 use super::Tools;
-use super::dockerfile::steps::Steps;
+use super::dockerfile::steps::{Inheritance, Steps};
 use super::javascript::ADAPTER;
 use crate::adapter::{REPORT, read_report};
 use crate::cache::Work;
@@ -53,6 +54,8 @@ struct Report {
     /// The files of node_modules that the image gets.
     packages: Vec<String>,
     package_folders: Vec<String>,
+    /// The packages and modules that need a native addon.
+    addons: Vec<String>,
     obstacles: Vec<String>,
     notes: Vec<String>,
 }
@@ -60,7 +63,12 @@ struct Report {
 /// Returns the findings about the command of the service.
 pub fn survey(stage: &Stage, plan: &Plan) -> Findings {
     let process = start::process(stage, None);
-    rehearse(&process, stage.files.clone(), plan.options.start.as_ref()).findings
+    let mut findings =
+        rehearse(&process, stage.files.clone(), plan.options.start.as_ref()).findings;
+    for name in addons::in_lock_file(&stage.files.tree, &process) {
+        addons::refuse(&name, plan, &mut findings);
+    }
+    findings
 }
 
 pub fn survey_implied(implied: &Implied, plan: &mut Plan) -> anyhow::Result<()> {
@@ -80,9 +88,13 @@ pub fn build_implied(
     job: &Job,
 ) -> anyhow::Result<Output> {
     let mut steps = Steps::new(None, work, job)?;
+    steps.inheritance = Inheritance::All;
     let mut recipe = implied
         .source(plan)?
         .evaluate(&plan.options, Some(&mut steps));
+    if let Some(command) = &steps.failed {
+        anyhow::bail!("'{command}' has failed: correct the error that it has printed");
+    }
     recipe.findings.check()?;
     if plan.options.start.is_none() {
         recipe
@@ -128,6 +140,9 @@ pub fn image(
     let report: Report = read_report(work, REPORT)?;
     let mut findings = Findings::default();
     report.obstacles.iter().for_each(|it| findings.obstacle(it));
+    for name in &report.addons {
+        addons::refuse(name, plan, &mut findings);
+    }
     report.notes.iter().for_each(|note| job.note(note));
     findings.check()?;
 
@@ -180,6 +195,10 @@ impl Implied {
             Some(line) => Process::shell_form(line),
             None => self.command.clone(),
         };
+        // Without it, Express shows its stack traces to visitors. The build needs the packages for development.
+        process
+            .env
+            .insert("NODE_ENV".to_owned(), "production".to_owned());
         process.env.extend(self.variables.clone());
         Ok(())
     }

@@ -2,6 +2,7 @@
 //!
 //! See `host/decisions/0055-ruby-runs-in-steps.md`.
 mod gems;
+mod settings;
 
 use std::fs;
 
@@ -146,7 +147,11 @@ pub fn survey(recipe: &Recipe, plan: &Plan, job: &Job) -> anyhow::Result<Finding
     // Without the gems, their programs would seem to be missing.
     if findings.obstacles.is_empty() {
         let (process, files) = (process(&recipe.stage.process, &report), &recipe.stage.files);
-        findings.extend(&rehearse(&process, files.clone(), plan.options.start.as_ref()).findings);
+        let tried = rehearse(&process, files.clone(), plan.options.start.as_ref());
+        findings.extend(&tried.findings);
+        for program in &tried.started {
+            settings::check(program, &files.tree, &plan.options.skip, &mut findings);
+        }
     }
     Ok(findings)
 }

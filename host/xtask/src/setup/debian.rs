@@ -27,6 +27,7 @@ const CLIENTS: &[(&str, &str)] = &[
     ("openssl", "openssl"),
     ("pebble", "pebble"),
     ("prometheus", "prometheus"),
+    ("puma", "puma"),
     ("rubocop", "rubocop"),
     ("bundle", "ruby-bundler"),
     ("strace", "strace"),

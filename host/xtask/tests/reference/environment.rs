@@ -196,7 +196,7 @@ const TOPICS: &[Topic] = &[
     },
     Topic {
         title: "Build commands",
-        introduction: "A build gets the environment of `minicloud build`, and the variables of `--build-arg`. The command in a `minicloud.toml` also gets this one:",
+        introduction: "A build gets the environment of `minicloud build`, and the variables of `--build-arg`. A `RUN` line with npm, pnpm or Yarn gets those of its Dockerfile instead, and [what the tool needs](../write/node.md#build). The command in a `minicloud.toml` also gets this one:",
         variables: &[(
             "MINICLOUD_WIT",
             "A temporary folder, whose subfolder `deps` has the [definitions of the interfaces](../run/interfaces.md#definitions).",
@@ -304,7 +304,8 @@ const OF_LIBRARIES: &str = "\
 const INTERNAL: &str = "\
     MINICLOUD_COMPILE_FOR MINICLOUD_COMPILE_LEAVE_CORE MINICLOUD_HEALTHCHECK MINICLOUD_PROGRAM \
     BASH_REMATCH BASH_SOURCE BASH_VERSION DOTENV_CONFIG_PATH END_OF_THE_DOCUMENT IFS \
-    NODE_OPTIONS NODE_PATH OLDPWD PYTHON_VERSION PWD \
+    MINICLOUD_RESTART_UNLESS APP_ENV RACK_ENV GIT_CEILING_DIRECTORIES INIT_CWD NODE_APP_INSTANCE NODE_ENV \
+    NODE_OPTIONS OLDPWD PYTHON_VERSION PWD \
     GO111MODULE GOTOOLCHAIN GOWORK GEM_HOME RUBY_FIBER_MACHINE_STACK_SIZE RUBY_FIBER_VM_STACK_SIZE \
     YARN_ENABLE_GLOBAL_CACHE YARN_ENABLE_SCRIPTS YARN_IGNORE_PATH YARN_NODE_LINKER \
     MIMALLOC_ARENA_EAGER_COMMIT RAYON_NUM_THREADS RUST_BACKTRACE RUST_MIN_STACK \

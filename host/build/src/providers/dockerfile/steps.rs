@@ -1,4 +1,7 @@
 //! Runs the steps of a Dockerfile that generate files: Python inside WebAssembly, and npm and Go on this machine.
+mod install_scripts;
+mod variables;
+
 use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
@@ -16,27 +19,8 @@ use crate::programs::tree::{Tree, on_disk};
 use crate::providers::go;
 use crate::providers::python::Interpreter;
 use crate::{Job, programs};
+pub use variables::Inheritance;
 
-/// With these variables, a Dockerfile would choose what runs on this machine.
-const HARMFUL: [&str; 17] = [
-    "BASH",
-    "COREPACK_",
-    "DYLD_",
-    "ENV",
-    "GIT_",
-    "HOME",
-    "LD_",
-    "NODE_OPTIONS",
-    "NODE_PATH",
-    "NPM_CONFIG_",
-    "PATH",
-    "PNPM_",
-    "PWD",
-    "SHELL",
-    "TMPDIR",
-    "XDG_",
-    "YARN_",
-];
 /// The file from which a step reads its input.
 const INPUT: &str = ".minicloud/input";
 
@@ -46,6 +30,9 @@ pub struct Steps<'a> {
     /// The files of the stages refer to what the steps leave here.
     folder: TempDir,
     count: usize,
+    pub inheritance: Inheritance,
+    /// The command of npm, pnpm or Yarn that has failed.
+    pub failed: Option<String>,
 }
 
 impl<'a> Steps<'a> {
@@ -63,6 +50,8 @@ impl<'a> Steps<'a> {
             job,
             folder: folder.with_context(|| format!("cannot use {}", parent.display()))?,
             count: 0,
+            inheritance: Inheritance::ForTools,
+            failed: None,
         })
     }
 
@@ -116,7 +105,7 @@ impl<'a> Steps<'a> {
     }
 
     fn on_machine(
-        &self,
+        &mut self,
         program: &Program,
         stage: usize,
         tree: &mut Tree,
@@ -127,25 +116,69 @@ impl<'a> Steps<'a> {
             .context("cannot write the files of the stage")?;
 
         let (tool, args) = (&program.args[0], &program.args[1..]);
-        let (mut command, needed) = match tool.as_str() {
-            "go" => (go::command("go", args, &folder, &root), "Go"),
-            _ => (package_manager(program, &folder, &root)?, "npm"),
+        let has_succeeded = match tool.as_str() {
+            "go" => succeeds(go::command("go", args, &folder, &root), &folder, "Go")?,
+            _ => self.package_manager(program, &folder, &root)?,
         };
-        command
-            .current_dir(&folder)
-            .stdin(Stdio::null())
-            .stdout(io::stderr());
-
-        let status = command.status().map_err(|error| match error.kind() {
-            ErrorKind::NotFound => anyhow!("this step needs {needed}: install it on this machine"),
-            _ => anyhow!("cannot start {tool}: {error}"),
-        })?;
         *tree = Tree::scan(&root).context("cannot read the files of the step")?;
         Ok(Outcome {
-            code: u8::from(!status.success()),
+            code: u8::from(!has_succeeded),
             ..Outcome::default()
         })
     }
+
+    /// Runs a step of npm, pnpm or Yarn, with the project's own install scripts. Returns whether all have succeeded.
+    fn package_manager(
+        &mut self,
+        program: &Program,
+        folder: &Path,
+        root: &Path,
+    ) -> anyhow::Result<bool> {
+        let inside = project_folders(program, folder, root)?;
+        let (env, dropped) = variables::of_step(&program.env, self.inheritance, &self.job.args);
+        let tool = &program.args[0];
+        if !dropped.is_empty() {
+            self.job.note(&format!(
+                "{tool} runs on this machine, so it does not receive {}",
+                dropped.join(", ")
+            ));
+        }
+
+        for args in install_scripts::around(program, &inside)? {
+            let line = format!("{tool} {}", args.join(" "));
+            if args != program.args[1..] {
+                self.job.terminal.line(&format!("Running '{line}'"));
+            }
+
+            let mut command = managers::command(tool, &args, &inside);
+            let own = Vec::from_iter(
+                command
+                    .get_envs()
+                    .flat_map(|(name, value)| Some((name.to_owned(), value?.to_owned()))),
+            );
+            command.env_clear().envs(&env).envs(own);
+            // A script that installs hooks must not find a repository around the stage.
+            command.env("GIT_CEILING_DIRECTORIES", self.folder.path());
+            if !succeeds(command, folder, "npm")? {
+                self.failed = Some(line);
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+}
+
+/// `needed` names what provides the program.
+fn succeeds(mut command: Command, folder: &Path, needed: &str) -> anyhow::Result<bool> {
+    command
+        .current_dir(folder)
+        .stdin(Stdio::null())
+        .stdout(io::stderr());
+    let status = command.status().map_err(|error| match error.kind() {
+        ErrorKind::NotFound => anyhow!("this step needs {needed}: install it on this machine"),
+        _ => anyhow!("cannot start {}: {error}", command.get_program().display()),
+    })?;
+    Ok(status.success())
 }
 
 impl Runner for Steps<'_> {
@@ -167,7 +200,12 @@ impl Runner for Steps<'_> {
     }
 }
 
-fn package_manager(program: &Program, folder: &Path, root: &Path) -> anyhow::Result<Command> {
+/// Returns the folder of a step of npm, pnpm or Yarn, and those above it in its stage.
+fn project_folders<'a>(
+    program: &Program,
+    folder: &'a Path,
+    root: &Path,
+) -> anyhow::Result<Vec<&'a Path>> {
     // The tool searches the folders above for a project, and must not find one outside of the stage.
     let inside = folder.ancestors();
     let inside = Vec::from_iter(inside.take_while(|path| path.starts_with(root)));
@@ -186,9 +224,5 @@ fn package_manager(program: &Program, folder: &Path, root: &Path) -> anyhow::Res
         program.args[0],
         program.folder
     );
-
-    let is_harmful = |name: &str| HARMFUL.iter().any(|it| name.to_uppercase().starts_with(it));
-    let mut command = managers::command(&program.args[0], &program.args[1..], &inside);
-    command.envs(program.env.iter().filter(|(name, _)| !is_harmful(name)));
-    Ok(command)
+    Ok(inside)
 }

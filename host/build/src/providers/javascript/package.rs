@@ -3,7 +3,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use minicloud_core::image_sections::FILES_FOLDER;
-use minicloud_shell::{Package, Process, path};
+use minicloud_shell::{Package, Process, is_utc, path};
 use serde::Deserialize;
 
 use crate::private::Private;
@@ -110,6 +110,12 @@ impl Bundled {
         (process.folder, process.command) = (FILES_FOLDER.to_owned(), main.clone());
         process.programs.insert("node".to_owned());
         process.package = Some(package);
+        process.accept(&plan.options.skip);
+        if let Some(zone) = start.env.get("TZ").filter(|it| !is_utc(it)) {
+            plan.findings.obstacle(format!(
+                "the engine for fetch handlers does not support TZ={zone:.60}: set TZ=UTC, or build for Node.js with a Dockerfile"
+            ));
+        }
 
         let process = procfile::choose_command(plan, process, Web::Command, |name| {
             self.files.contains(name)

@@ -121,7 +121,7 @@ fn modules_of(program: &Program) -> Vec<String> {
     {
         match option.as_str() {
             "--eval" => return modules,
-            "--env-file" | "--pm2" => {}
+            "--env-file" | "--max-http-header-size" | "--pm2" => {}
             _ if value.starts_with(['.', '/']) => {
                 modules.push(path::resolve(&program.folder, value))
             }
