@@ -287,6 +287,8 @@ pub const INSTANCE_RETRY_DELAY: Duration = Duration::from_millis(20);
 pub const INSTANCE_GROWTH_DELAY: Duration = Duration::from_millis(20);
 /// The delay before the next attempt, if a further instance could not be created.
 pub const INSTANCE_FAILURE_DELAY: Duration = Duration::from_secs(1);
+/// How long the exit handlers of a server may run when the node drops one of its instances.
+pub const INSTANCE_END_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long a reusable or a WASI 0.3 instance stays without requests, unless it is the last one of its task.
 pub const INSTANCE_IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 /// They must wait at least this long.

@@ -5,6 +5,7 @@
 mod restarts;
 
 use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
 use std::pin::pin;
 use std::sync::{Arc, OnceLock};
 
@@ -229,7 +230,14 @@ impl Programs {
             ComponentKind::Command(_) => unreachable!("only an HTTP component serves"),
         });
 
+        if let Some(timeout) = serving.limits().request_timeout() {
+            self.context.timeout_of_program.get_or_init(|| timeout);
+        }
         let server = Server {
+            host: match serving.limits().is_local {
+                true => Ipv4Addr::LOCALHOST,
+                false => Ipv4Addr::UNSPECIFIED,
+            },
             context: self.context.clone(),
             component: interpreter.invoked(Invocation {
                 role: "further",

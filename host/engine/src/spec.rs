@@ -44,6 +44,8 @@ pub struct RunSpec {
     pub concurrency: Option<u32>,
     /// Time in which an HTTP component must begin its response. `None` means no limit.
     pub request_timeout: Option<Duration>,
+    /// Whether the service sets that time. Otherwise, a server in the image can choose another one.
+    pub has_own_request_timeout: bool,
     pub settings: TaskSettings,
     pub mounts: Vec<HostMount>,
     /// The recorders of those mounts that are volumes, by their folder on the host.
@@ -83,6 +85,7 @@ impl RunSpec {
             http_port: 80,
             concurrency: None,
             request_timeout: Some(REQUEST_TIMEOUT_DEFAULT),
+            has_own_request_timeout: false,
             settings: TaskSettings::default(),
             mounts: Vec::new(),
             recorders: BTreeMap::new(),
@@ -108,6 +111,7 @@ impl RunSpec {
             http_port: template.http_port,
             concurrency: template.concurrency,
             request_timeout: template.request_timeout(),
+            has_own_request_timeout: template.request_timeout_ms.is_some(),
             settings: template.settings.clone(),
             ..RunSpec::new(task.id, &task.service_name)
         }

@@ -57,6 +57,8 @@ struct Instance {
     store: Store<GuestState>,
     proxy: Proxy,
     turn: Arc<Turn>,
+    /// Set for a server whose adapter has limits and an end.
+    server: Option<program::Control>,
 }
 
 impl Instances {
@@ -90,15 +92,21 @@ impl Instance {
 
         let began = Instant::now();
         let mut store = context.store(component, turn)?;
-        let proxy = match component.invocation() {
+        let started = match component.invocation() {
             Some(_) => program::instantiate_further(pre, &mut store).await,
-            None => instantiate(pre, &mut store, component.is_reusable()).await,
+            None => (instantiate(pre, &mut store, component.is_reusable()).await)
+                .map(|proxy| (proxy, None)),
         };
-        let proxy = proxy.map_err(|error| trap::start_error(&error, context))?;
+        let (proxy, server) = started.map_err(|error| trap::start_error(&error, context))?;
 
         context.instantiated(began);
         let turn = turn.clone();
-        Ok(Instance { store, proxy, turn })
+        Ok(Instance {
+            store,
+            proxy,
+            turn,
+            server,
+        })
     }
 }
 

@@ -52,6 +52,7 @@ pub struct Server {
     pub component: Component,
     pub admission: Arc<Admission>,
     pub draining: watch::Receiver<bool>,
+    pub host: Ipv4Addr,
     pub port: u16,
 }
 
@@ -161,7 +162,7 @@ impl Server {
 
     fn listen(&self) -> Result<ServerListener, EngineError> {
         let port = self.port;
-        let address = SocketAddr::from((Ipv4Addr::UNSPECIFIED, port));
+        let address = SocketAddr::from((self.host, port));
         match self.context.net.listen(address, HTTP_BACKLOG) {
             Ok(listener) => Ok(listener.for_server()),
             Err(error) => Err(EngineError::Listen { port, error }),

@@ -28,6 +28,7 @@ mod p2;
 mod p3;
 mod quota;
 mod reader;
+mod requests;
 mod root;
 mod space;
 mod temporary;

@@ -67,6 +67,8 @@ pub struct TaskContext {
     pub cores: usize,
     /// Set while the shell of an image with programs runs.
     pub orders: OnceLock<Orders>,
+    /// Set if a server in the image has asked for this request timeout.
+    pub timeout_of_program: OnceLock<Option<Duration>>,
     root: Option<Root>,
     console: Option<Attached>,
     /// The log, for what the guest prints.
@@ -111,6 +113,14 @@ pub struct Host {
 }
 
 impl TaskContext {
+    /// `None` means no limit.
+    pub fn request_timeout(&self) -> Option<Duration> {
+        match self.timeout_of_program.get() {
+            Some(timeout) if !self.spec.has_own_request_timeout => *timeout,
+            _ => self.spec.request_timeout,
+        }
+    }
+
     /// `stopping` becomes true when the task is asked to stop. Fails if a mount is not possible.
     pub fn new(
         mut spec: RunSpec,
@@ -166,6 +176,7 @@ impl TaskContext {
 
         let context = Arc::new(TaskContext {
             orders: OnceLock::new(),
+            timeout_of_program: OnceLock::new(),
             root,
             http_pool: Arc::new(HttpPool::new(net.clone(), tls.clone(), spawner)),
             tls,

@@ -16,6 +16,7 @@ use wasmtime_wasi_http::WasiHttpView;
 use wasmtime_wasi_http::handler::{Proxy, Request, Response};
 use wasmtime_wasi_http::p2::bindings::http::types::Scheme;
 
+use super::program::Last;
 use super::reusable::Reusable;
 use super::room_queue::{RoomQueue, create};
 use super::{Failure, Instance, Serving, report};
@@ -142,11 +143,10 @@ impl FreshInstances {
         let (context, reusable) = (self.context.clone(), reusable.clone());
         let turn = instance.turn.clone();
         let guest = self.context.scheduler.run(turn, async move {
-            if handle(&context, &mut instance, request, answer)
-                .await
-                .is_ok()
-            {
-                reusable.put_back(instance, place);
+            match handle(&context, &mut instance, request, answer).await {
+                Ok(()) if instance.count_request() => reusable.put_back(instance, place),
+                Ok(()) => instance.end(&context, Last::No).await,
+                Err(()) => {}
             }
             drop(permit);
         });
@@ -172,10 +172,14 @@ impl FreshInstances {
         })
     }
 
-    /// Waits until the instances have finished the work that follows their responses.
+    /// Waits until the instances have finished the work that follows their responses, and then ends them.
     pub async fn finish(&self) {
         let mut continuing = std::mem::take(&mut *self.continuing.lock());
         while continuing.join_next().await.is_some() {}
+
+        if let Some(reusable) = &self.reusable {
+            reusable.end_all().await;
+        }
     }
 
     /// Lets a guest write the body of its response. After the end of the body, it has one more request timeout.
@@ -188,7 +192,7 @@ impl FreshInstances {
         let context = self.context.clone();
         let time_limit = async move {
             body_is_dropped.await.ok();
-            let Some(timeout) = context.spec.request_timeout else {
+            let Some(timeout) = context.request_timeout() else {
                 return std::future::pending().await;
             };
 

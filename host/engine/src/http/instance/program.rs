@@ -1,17 +1,23 @@
 //! Runs one program of an image in a new instance. If the program is a server, the instance then answers requests.
 use std::sync::Arc;
+use std::time::Duration;
 
+use tokio::time::timeout;
 use wasmtime::Store;
-use wasmtime::component::{ComponentType, Lift};
+use wasmtime::component::{ComponentType, Lift, TypedFunc};
 use wasmtime_wasi_http::handler::{Proxy, ProxyPre};
 
-use super::{Instance, proxy_of};
+use super::{Instance, proxy_of, report};
 use crate::cpu::scheduler::Turn;
 use crate::guest::component::{Component, Entry};
 use crate::guest::store::{GuestState, TaskContext};
+use crate::limits::INSTANCE_END_TIMEOUT;
 
 /// The export that runs the program which the arguments name. With WASI 0.3, it returns only for a server, with its port.
 const START: &str = "start";
+/// A server can have both of these exports. See `adapters/python/wit/world.wit`.
+const LIMITS: &str = "server-limits";
+const END: &str = "end-server";
 
 pub enum Ended {
     Exit(u8),
@@ -31,6 +37,71 @@ impl Serving {
     /// The scheduler must continue to run the instance with this turn.
     pub fn turn(&self) -> Arc<Turn> {
         self.instance.turn.clone()
+    }
+
+    pub fn limits(&self) -> Limits {
+        let server = self.instance.server.as_ref();
+        server.map(|it| it.limits).unwrap_or_default()
+    }
+}
+
+/// What the command or the settings of a server ask of the node.
+#[derive(Clone, Copy, Default, ComponentType, Lift)]
+#[component(record)]
+pub struct Limits {
+    /// 0 means no limit.
+    #[component(name = "timeout-seconds")]
+    timeout_seconds: Option<u32>,
+    /// The instance ends after so many requests, unless this is 0.
+    requests: u32,
+    /// The server listens only on the loopback address of its task.
+    #[component(name = "is-local")]
+    pub is_local: bool,
+}
+
+pub(super) struct Control {
+    limits: Limits,
+    answered: u32,
+    end: TypedFunc<(bool,), ()>,
+}
+
+/// Whether the task stops with an instance.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Last {
+    Yes,
+    No,
+}
+
+impl Limits {
+    /// The inner `None` means no limit.
+    pub fn request_timeout(self) -> Option<Option<Duration>> {
+        let seconds = self.timeout_seconds?;
+        Some((seconds > 0).then(|| Duration::from_secs(seconds.into())))
+    }
+}
+
+impl Instance {
+    /// Returns whether the instance may take another request.
+    pub(super) fn count_request(&mut self) -> bool {
+        self.server.as_mut().is_none_or(|server| {
+            server.answered = server.answered.saturating_add(1);
+            server.answered != server.limits.requests
+        })
+    }
+
+    /// Lets a server run its exit handlers and write its buffers.
+    pub(super) async fn end(mut self, context: &TaskContext, last: Last) {
+        let Some(server) = self.server.take() else {
+            return;
+        };
+        let ending = server.end.call_async(&mut self.store, (last == Last::Yes,));
+        match timeout(INSTANCE_END_TIMEOUT, ending).await {
+            Ok(Ok(())) => {}
+            Ok(Err(error)) => report(context, &error),
+            Err(_) => context.log_error(&format!(
+                "minicloud: the exit handlers of an instance still ran after {INSTANCE_END_TIMEOUT:?}, and were ended"
+            )),
+        }
     }
 }
 
@@ -63,11 +134,16 @@ pub async fn run_program(
         let mut store = context.store(&component, &turn)?;
 
         Ok(match start(pre, &mut store).await? {
-            (Outcome::Exit(code), _) => Ended::Exit(code),
-            (Outcome::Serve(server), proxy) => Ended::Serve(Box::new(Serving {
+            (Outcome::Exit(code), ..) => Ended::Exit(code),
+            (Outcome::Serve(server), proxy, control) => Ended::Serve(Box::new(Serving {
                 port: server.port,
                 instances_max: server.instances,
-                instance: Instance { store, proxy, turn },
+                instance: Instance {
+                    store,
+                    proxy,
+                    turn,
+                    server: control,
+                },
             })),
         })
     });
@@ -78,17 +154,17 @@ pub async fn run_program(
 pub(super) async fn instantiate_further(
     pre: &ProxyPre<GuestState>,
     store: &mut Store<GuestState>,
-) -> wasmtime::Result<Proxy> {
+) -> wasmtime::Result<(Proxy, Option<Control>)> {
     match start(pre, store).await? {
-        (Outcome::Serve(_), proxy) => Ok(proxy),
-        (Outcome::Exit(code), _) => wasmtime::bail!("the server ended with exit code {code}"),
+        (Outcome::Serve(_), proxy, control) => Ok((proxy, control)),
+        (Outcome::Exit(code), ..) => wasmtime::bail!("the server ended with exit code {code}"),
     }
 }
 
 async fn start(
     pre: &ProxyPre<GuestState>,
     store: &mut Store<GuestState>,
-) -> wasmtime::Result<(Outcome, Proxy)> {
+) -> wasmtime::Result<(Outcome, Proxy, Option<Control>)> {
     let linked = match pre {
         ProxyPre::P2(pre) => pre.instance_pre(),
         ProxyPre::P3(pre) => pre.instance_pre(),
@@ -106,5 +182,24 @@ async fn start(
             Outcome::Serve(Server { port, instances: 0 })
         }
     };
-    Ok((outcome, proxy_of(pre, store, &instance)?))
+    let control = match outcome {
+        Outcome::Serve(_) => control_of(&instance, store).await?,
+        Outcome::Exit(_) => None,
+    };
+    Ok((outcome, proxy_of(pre, store, &instance)?, control))
+}
+
+async fn control_of(
+    instance: &wasmtime::component::Instance,
+    store: &mut Store<GuestState>,
+) -> wasmtime::Result<Option<Control>> {
+    let Some(limits) = instance.get_func(&mut *store, LIMITS) else {
+        return Ok(None);
+    };
+    let limits = limits.typed::<(), (Limits,)>(&*store)?;
+    Ok(Some(Control {
+        limits: limits.call_async(&mut *store, ()).await?.0,
+        answered: 0,
+        end: instance.get_typed_func(&mut *store, END)?,
+    }))
 }

@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use tokio::sync::{Notify, Semaphore};
+use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::task::TaskTracker;
 use tokio_util::task::task_tracker::TaskTrackerToken;
@@ -17,6 +18,7 @@ use wasmtime_wasi_http::p2::body::HostOutgoingBody;
 use wasmtime_wasi_http::p2::types::HostResponseOutparam;
 
 use super::growth::{Backlog, Calls, Growth, IDLE_CHECK_INTERVAL, is_idle};
+use super::program::Last;
 use super::{Failure, Instance};
 use crate::cpu::scheduler::Turn;
 use crate::error::EngineError;
@@ -42,6 +44,8 @@ pub struct Reusable {
     backlog: Mutex<Backlog>,
     /// Those of them that the statistics report as queued.
     overdue: TaskTracker,
+    /// The dropped instances of a server, while they run their exit handlers.
+    ending: Mutex<JoinSet<()>>,
     /// The notice that a queue has begun.
     needed: Notify,
     /// The task has no instance, and the attempt to create one has failed.
@@ -79,6 +83,7 @@ impl Reusable {
             queue: TaskTracker::new(),
             backlog: Mutex::new(Backlog::new(Instant::now())),
             overdue: TaskTracker::new(),
+            ending: Mutex::default(),
             needed: Notify::new(),
             failed: Notify::new(),
             refusals: AtomicU64::new(0),
@@ -219,7 +224,33 @@ impl Reusable {
             self.available.try_acquire().ok()?.forget();
             idle.pop_front()
         };
-        while take_expired().is_some() {}
+
+        while let Some((instance, ..)) = take_expired() {
+            if instance.server.is_some() {
+                let mut ending = self.ending.lock();
+                while ending.try_join_next().is_some() {}
+                ending.spawn(self.end(instance, Last::No));
+            }
+        }
+    }
+
+    /// Ends the idle instances one after the other, because the task stops.
+    pub async fn end_all(&self) {
+        let mut ending = std::mem::take(&mut *self.ending.lock());
+        while ending.join_next().await.is_some() {}
+
+        let mut idle = std::mem::take(&mut *self.idle.lock());
+        self.available.forget_permits(idle.len());
+        while let Some((instance, ..)) = idle.pop_front() {
+            let last = if idle.is_empty() { Last::Yes } else { Last::No };
+            self.end(instance, last).await;
+        }
+    }
+
+    fn end(&self, instance: Instance, last: Last) -> impl Future<Output = ()> + Send + use<> {
+        let (context, turn) = (self.context.clone(), instance.turn.clone());
+        let ending = async move { instance.end(&context, last).await };
+        self.context.scheduler.run(turn, ending)
     }
 
     fn count(&self) -> usize {

@@ -111,7 +111,7 @@ impl Handler {
         }
 
         let answering = self.instances.answer(request, permit.clone());
-        let response = match self.context.spec.request_timeout {
+        let response = match self.context.request_timeout() {
             None => answering.await,
             Some(timeout) => tokio::select! {
                 biased;

@@ -15,7 +15,7 @@ use super::reader::FileReader;
 use super::tree::{Entry, FileError, METADATA_HASH_UPPER, Node};
 use super::wasi::{Started, known, start};
 use super::writer::{FileWriter, Target};
-use super::{Fd, FilesView};
+use super::{Fd, FilesView, requests};
 use crate::limits::FILE_READ_BYTES;
 
 pub fn read_stream(files: &FilesView<'_>, fd: &Fd, offset: u64) -> FsResult<DynInputStream> {
@@ -91,6 +91,9 @@ pub fn advise(
     len: u64,
     advice: Advice,
 ) -> Started<()> {
+    if let Some(started) = requests::begin(files, fd, offset, len) {
+        return started;
+    }
     match files.node(fd) {
         Some(_) => known(()),
         None => start(files, fd, async move |wasi, fd| {

@@ -14,6 +14,8 @@ use crate::guest::store::GuestState;
 use crate::limits::TLS_AUTHORITIES_BYTES_MAX;
 
 const INTERFACE: &str = "minicloud:tls/trust@0.1.0";
+/// With this first line before the authorities, the common name of a certificate does not count.
+const NO_COMMON_NAME: &str = "Names: subjectAltName\n";
 
 pub fn add_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
     let mut trust = linker.instance(INTERFACE)?;
@@ -54,16 +56,16 @@ fn verifier(authorities: Option<&str>, checks_name: bool) -> Result<Verifier, St
         ));
     }
 
+    let check = match (checks_name, pem.starts_with(NO_COMMON_NAME)) {
+        (true, true) => Check::AlternativeName,
+        (true, false) => Check::AnyName,
+        (false, _) => Check::Issuer,
+    };
     let pem = minicloud_core::pem::clean_stored(pem);
     let certificates =
         CertificateDer::pem_slice_iter(pem.as_bytes()).collect::<Result<Vec<_>, _>>();
     let certificates = certificates.ok().filter(|all| !all.is_empty());
     let certificates = certificates.ok_or("it must have certificates in PEM format")?;
 
-    let check = if checks_name {
-        Check::AnyName
-    } else {
-        Check::Issuer
-    };
     Ok(Verifier::only(certificates, check))
 }

@@ -45,6 +45,9 @@ impl TaskContext {
         let program = &invocation.program;
         builder.args(&program.args).envs(&program.env);
         builder.env("MINICLOUD_PROGRAM", invocation.role);
+        if self.spec.settings.instances.is_some() {
+            builder.env("MINICLOUD_INSTANCES", "1");
+        }
         builder.initial_cwd(&program.folder);
         if let Some(input) = &program.input {
             builder.stdin(MemoryInputPipe::new(input.clone()));
