@@ -45,10 +45,18 @@ class Manifest:
     def main(self) -> list[str]:
         self.project.setting("project.dependencies", list)
         if "dependencies" in self.table:
+            self.check_sources()
             return self.lines_of(self.table["dependencies"])
         if "dependencies" in self.table.get("dynamic", []) and not self.poetry:
             return self.lines_of(self.project.setting("tool.setuptools.dynamic.dependencies", dict))
         return self.of_poetry(self.project.setting("tool.poetry.dependencies", dict) or {})
+
+    def check_sources(self) -> None:
+        """Poetry 2 adds the place of a package to its entry in [project]. The index can have another one of that name."""
+        for name, value in (self.project.setting("tool.poetry.dependencies", dict) or {}).items():
+            if any({"source", "git", "url", "path"} & set(as_table(entry)) for entry in as_list(value)):
+                text = f"{name} has its own source in [tool.poetry.dependencies]: export it to requirements.txt"
+                self.needs.obstacles.append((normalized(name), text))
 
     def extras(self) -> dict[str, Any]:
         extras = dict(self.project.setting("tool.setuptools.dynamic.optional-dependencies", dict) or {})

@@ -2,6 +2,9 @@
 
 import sys
 
+# Ends the text of an obstacle that `skip` cannot remove.
+NEEDED = "cannot be imported without it"
+
 
 class BuildError(Exception):
     """A problem that the user can fix. The message says how."""

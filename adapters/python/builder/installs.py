@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import unquote
 
-from . import installers, options, versions
+from . import installers, options, tool_settings, versions
 from .errors import BuildError
 from .needs import NAME, Needs, name_of
 from .project import Project
@@ -21,11 +21,12 @@ def read(path: Path) -> Needs:
         plan = json.loads(path.read_bytes())
         total = Needs(Path(plan["root"]).resolve(), "/")
         steps = [(step["tool"], Path(step["root"]), step["folder"], list(step["args"])) for step in plan["installs"]]
+        settings = [(step.get("program", step["tool"]), dict(step.get("env", {}))) for step in plan["installs"]]
     except (KeyError, TypeError, ValueError) as error:
         raise BuildError(f"invalid list of installations in {path}: {error!r}") from None
 
     has_built_wheels = False
-    for tool, root, folder, arguments in steps:
+    for (tool, root, folder, arguments), (program, env) in zip(steps, settings, strict=True):
         if tool not in options.KNOWN:
             raise BuildError(f"invalid list of installations in {path}: unknown tool {tool!r}")
         needs, given = Needs(root.resolve(), "/"), options.parse(tool, arguments)
@@ -34,7 +35,9 @@ def read(path: Path) -> Needs:
             given.words[:] = [word for word in given.words if not re.search(r"\*|\.whl$", word) or exists(needs, word)]
 
         try:
-            follow(needs, tool, folder, given)
+            tool_settings.add_flags(program, env, given)
+            tool_settings.apply(needs, follow(needs, tool, folder, given), program, env)
+            check_indexes(needs)
         except BuildError as error:
             needs.obstacles.append((tool, f"cannot follow '{command}': {error}"))
         for name in given.unknown:
@@ -49,7 +52,8 @@ def exists(needs: Needs, pattern: str) -> bool:
     return any(needs.root.rglob(Path(pattern).name if pattern.endswith(".whl") else "*.whl"))
 
 
-def follow(needs: Needs, tool: str, folder: str, given: options.Options) -> None:
+def follow(needs: Needs, tool: str, folder: str, given: options.Options) -> Path:
+    """Returns the working directory."""
     for link in needs.root.rglob("*"):
         if link.is_symlink() and not link.resolve().is_relative_to(needs.root):
             raise BuildError(f"{needs.in_image(link)} leads out of the image: replace the link with a file")
@@ -62,7 +66,10 @@ def follow(needs: Needs, tool: str, folder: str, given: options.Options) -> None
     installers.FOLLOWERS[tool](needs, base, given)
     if base.is_dir():
         versions.check(Project(base), needs)
+    return base
 
+
+def check_indexes(needs: Needs) -> None:
     for index in needs.indexes.own:
         place = Path(unquote(index.url.removeprefix("file://")))
         if not index.url.startswith(("http://", "https://")) and not place.resolve().is_relative_to(needs.root):

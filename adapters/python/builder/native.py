@@ -20,6 +20,7 @@ ALTERNATIVES = {
     "pycurl": "use requests or httpx",
     "pyopenssl": "use cryptography for keys and certificates, and ssl for connections",
     "python-ldap": "use ldap3",
+    "python-magic": "use puremagic or filetype",
     "regex": "use re",
     "scipy": SERVICE,
     "torch": SERVICE,
@@ -41,6 +42,17 @@ SERVERS = {"bjoern", "gevent", "granian", "meinheld", "mod-wsgi", "pyuwsgi", "uw
 # Servers and libraries require these only to be faster, or to reload, and run without them.
 OPTIONAL = {"greenlet", "hiredis", "httptools", "psycopg-binary", "psycopg-c", "uvloop", "watchfiles"}
 OPTIONAL |= {"aiodns", "brotli", "brotlicffi", "brotlipy", "pycares", "setproctitle"}
+
+# These can be imported, but start threads when they are used. Each has the part that does, and the remedy.
+THREADS = {
+    "aiosqlite": ("each connection", "use sqlite3"),
+    "apscheduler": ("BackgroundScheduler", "use AsyncIOScheduler, or a job with a schedule"),
+    "flask-apscheduler": ("its scheduler", "use a job with a schedule"),
+    "opentelemetry-sdk": ("each batch processor", "use SimpleSpanProcessor"),
+    "psycopg-pool": ("ConnectionPool", "use AsyncConnectionPool, or connect without a pool"),
+    "pymongo": ("MongoClient", "use AsyncMongoClient"),
+    "watchdog": ("Observer", "poll the files"),
+}
 
 # The oldest releases that can be imported on the Python of the component.
 OLDEST = {"django": (2, 2)}

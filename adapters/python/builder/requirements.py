@@ -5,7 +5,7 @@ import re
 from pathlib import Path
 from urllib.parse import unquote
 
-from . import indexes, pipenv, versions, workspace
+from . import indexes, markers, pipenv, versions, workspace
 from .declared import Choice, Manifest
 from .errors import BuildError, Obstacles
 from .native import normalized
@@ -30,6 +30,8 @@ URL = re.compile(
 )
 # Where the lock files of uv, Poetry and PDM have the commit of a package from Git.
 COMMIT = re.compile(r'(?:git = "[^"]*#|(?:resolved_reference|revision|commit-id) = ")([0-9a-f]{40})"')
+LOCKED = re.compile(r'(?ms)^\[\[packages?\]\]\nname = "([\w.-]+)"\nversion = "([\w.!+-]+)"$(.*?)(?=^\[|\Z)')
+LOCKED_MARKERS = re.compile(r"(?m)^(?:resolution-markers|markers?) = (\[\n(?:.*\n)*?\]|.*)")
 WHEEL = re.compile(r"(?:[\w.\[\],-]+\s*@\s*)?((?:file:(?://)?)?)([^;]+?\.whl)\b")
 
 
@@ -61,8 +63,8 @@ def read_file(needs: Needs, base: Path, path: Path, lines: list[str], depth: int
     if depth > INCLUDE_DEPTH_MAX:
         raise BuildError(f"{path.name} includes itself: remove the line with -r or -c")
 
-    for line in read_text(path).replace("\\\n", " ").splitlines():
-        line = re.sub(r"(^|\s)#.*", "", line).strip()
+    own = [re.sub(r"(^|\s)#.*", "", line).strip() for line in read_text(path).replace("\\\n", " ").splitlines()]
+    for line in markers.fit(own, needs):
         if include := INCLUDE.fullmatch(line):
             included = needs.locate(path.parent, include[2].strip("\"'"))
             if not included.is_file():
@@ -193,9 +195,29 @@ def with_commit(line: str, lock: str) -> str:
 
 
 def locked_versions(text: str) -> list[str]:
-    """A package with several versions for different platforms is left to the resolver."""
-    found = re.findall(r'^\[\[packages?\]\]\nname = "([\w.-]+)"\nversion = "([\w.!+-]+)"$', text, re.MULTILINE)
-    # PDM repeats a package for its extras.
-    pairs = list(dict.fromkeys(found))
-    names = [name for name, _ in pairs]
-    return [f"{name}=={version}" for name, version in pairs if names.count(name) == 1]
+    """A lock file can have several versions of a package, each for its own versions of Python or platforms."""
+    entries: dict[str, dict[str, str]] = {}
+    for name, version, rest in LOCKED.findall(text):
+        # PDM repeats a package for its extras.
+        entries.setdefault(name, {}).setdefault(version, marker_of(rest))
+
+    lines = []
+    for name, forks in entries.items():
+        if len(forks) == 1:
+            lines += [f"{name}=={version}" for version in forks]
+        elif all(forks.values()):
+            lines += [f"{name}=={version} ; {marker}" for version, marker in forks.items()]
+        else:
+            # Older lock files have no markers. The newest version is the one for the newest Python.
+            newest = max(forks, key=lambda version: tuple(map(int, re.findall(r"\d+", version))))
+            lines.append(f"{name}=={newest}")
+    return lines
+
+
+def marker_of(entry: str) -> str:
+    """Poetry can have one marker for each group."""
+    found = LOCKED_MARKERS.search(entry)
+    texts = re.findall(r'"((?:[^"\\]|\\.)*)"(?!\s*=)', found[1]) if found else []
+    # An extra chooses whether a package is installed, which a constraint does not.
+    plain = (re.sub(r"""extra [=!]= ["'][^"']*["']""", markers.ALWAYS, text.replace('\\"', '"')) for text in texts)
+    return " or ".join(f"({text})" for text in plain)

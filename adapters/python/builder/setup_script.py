@@ -19,6 +19,10 @@ MACHINE = re.compile(r"version_info|hexversion|python_version|python_implementat
 class Unsure(Exception):
     """Only the build script can tell what the package installs. The text says why."""
 
+    def is_native(self) -> bool:
+        """Returns whether the script would only produce code for Linux."""
+        return "native code" in str(self)
+
 
 class Script:
     def __init__(self, source: bytes) -> None:

@@ -64,6 +64,8 @@ def content(installer: Installer, requirements: Requirements, release: Release) 
     try:
         return sdist.read(name, data)
     except Unsure as doubt:
+        if doubt.is_native():
+            raise Refusal(f"has no wheel for {version}, and {doubt}: {native.DEFAULT_ALTERNATIVE}") from None
         remedy = f"use a release that has one, or let its build script run on this machine with {consent.RUN_SETUP}="
         raise Refusal(f"has no wheel for {version}, and {doubt}: {remedy}{name}") from None
 

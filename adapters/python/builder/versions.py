@@ -31,14 +31,14 @@ def allows(wish: str) -> bool:
     return any(all(map(holds, poetry.ranges(choice))) for choice in poetry.choices(wish))
 
 
-def holds(bound: str) -> bool:
+def holds(bound: str, version: tuple[int, ...] = GUEST_VERSION) -> bool:
     """Compares only the first two numbers."""
     match = BOUND.fullmatch(bound)
     if not match:
         return True
 
     numbers = tuple(map(int, match[2].split(".")))
-    wanted, own = numbers[:2], GUEST_VERSION[: len(numbers[:2])]
+    wanted, own = numbers[:2], version[: len(numbers[:2])]
     results = {
         "==": own == wanted,
         "!=": own != wanted or len(numbers) > 2,

@@ -35,7 +35,7 @@ class RequirementsTest(FolderTest):
     def test_poetry_and_its_lock_file(self):
         lock = "".join(f'[[package]]\nname = "{name}"\nversion = "1.{index}"\n' for index, name in enumerate("zza"))
         lines = ["a>=1.2,<2", "b[x]>=0.3.1,<0.4", "c>=0.4.2,<0.5", "d", "e==1.0"]
-        self.assertEqual(self.read({"pyproject.toml": POETRY, "poetry.lock": lock}), (lines, ["a==1.2"]))
+        self.assertEqual(self.read({"pyproject.toml": POETRY, "poetry.lock": lock}), (lines, ["z==1.1", "a==1.2"]))
 
     def test_poetry_limits_a_dependency_to_platforms_and_versions_of_python(self):
         for value, lines in [

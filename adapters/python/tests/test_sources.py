@@ -116,7 +116,10 @@ class SourcesTest(test_dependencies.IndexTest):
         self.wheel("cryptography", ["cryptography/__init__.py"], requires=["cffi"])
 
         names = [*scripts, "escaping", "lacking", "broken", "numpy", "cryptography"]
-        self.assertEqual(sorted(self.obstacles(*names)), sorted(names))
+        found = self.obstacles(*names)
+        self.assertEqual(sorted(found), sorted(names))
+        self.assertNotIn("RUN_SETUP", found["compiled"])
+        self.assertIn("RUN_SETUP", found["generated"])
 
     def test_the_snapshot_completes_the_list(self):
         self.wheel("numpy", ["numpy/__init__.py"])

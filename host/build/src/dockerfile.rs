@@ -8,6 +8,7 @@ mod copy;
 pub mod go;
 mod instructions;
 mod node_tools;
+mod pip_config;
 pub mod ruby;
 mod run;
 mod stage;

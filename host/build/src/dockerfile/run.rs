@@ -6,7 +6,7 @@ use super::archive::{self, Extraction};
 use super::copy::{LEFT_OUT, Origin};
 use super::instructions::NO_EFFECT;
 use super::tools::{self, Install, Use};
-use super::{Base, Evaluator, KEYS, Stage, go, node_tools, ruby, users};
+use super::{Base, Evaluator, KEYS, Stage, go, node_tools, pip_config, ruby, users};
 use crate::findings::SKIP;
 use crate::nginx;
 use crate::programs::sandbox::{Files, Programs, SCRIPT_COMMANDS_MAX, Sandbox};
@@ -194,6 +194,7 @@ impl Programs for Tools<'_, '_, '_> {
                 evaluator.recipe.findings.list(OWN_SETTINGS, &name);
                 Vec::new()
             }
+            Some(Use::PipSettings) if pip_config::apply(&program, &mut files.tree) => Vec::new(),
             Some(Use::Nothing(folders)) => folders,
             Some(Use::Installer(file)) => {
                 let file = file.map(|file| path::resolve(&program.folder, &file));
@@ -203,19 +204,14 @@ impl Programs for Tools<'_, '_, '_> {
             Some(Use::Step(_)) if runs_empty_script(&program, files) => Vec::new(),
             Some(Use::Install(tool, args, folders)) => {
                 evaluator.note_step(format!("install the packages of '{command:.200}'"));
-                let install = Install::new(tool, args, &program.folder, &files.tree);
+                let install = Install::new(tool, args, &program, &files.tree);
                 evaluator.recipe.installs.push(install);
                 folders
             }
             Some(Use::Export(tool, args, file)) => {
                 // The packages are installed here, and the list that 'pip install -r' reads later stays empty.
                 evaluator.note_step(format!("install the packages of '{command:.200}'"));
-                (evaluator.recipe.installs).push(Install::new(
-                    tool,
-                    args,
-                    &program.folder,
-                    &files.tree,
-                ));
+                (evaluator.recipe.installs).push(Install::new(tool, args, &program, &files.tree));
                 let file = file.map(|file| path::resolve(&program.folder, &file));
                 file.map(|file| files.tree.insert(&file, Entry::Memory([].into())));
                 Vec::new()
@@ -226,7 +222,7 @@ impl Programs for Tools<'_, '_, '_> {
                 self.refuse(Refusal::Program(name));
                 Vec::new()
             }
-            Some(Use::Unknown) => {
+            Some(Use::Unknown | Use::PipSettings) => {
                 files.is_incomplete = true;
                 self.refuse(Refusal::Usage(name, format!("{command:.120}")));
                 Vec::new()

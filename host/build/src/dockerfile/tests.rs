@@ -249,6 +249,27 @@ fn packages_come_from_all_stages_and_steps_run_only_in_the_build() {
 }
 
 #[test]
+fn an_installation_receives_the_settings_of_its_installer() {
+    let text = "FROM python\nENV PIP_FIND_LINKS=/wheels SECRET=a\n\
+                RUN pip config set global.index-url https://own && python -m uv pip install six\n\
+                RUN poetry export --with prod -o a && poetry export --only=docs -o b";
+    let (planned, _) = evaluate_with(text, &Options::default(), None);
+    assert_eq!(planned.findings.obstacles, [""; 0]);
+
+    let first = &planned.installs[0];
+    let file = first.manifests.text("/root/.config/pip/pip.conf");
+    assert_eq!(file.unwrap(), "\n[global]\nindex-url = https://own\n");
+    assert!(first.env.contains_key("PIP_FIND_LINKS") && !first.env.contains_key("SECRET"));
+    assert_eq!((first.tool, first.program), ("pip", "uv"));
+
+    let exports = Vec::from_iter(planned.installs[1..].iter().map(|it| it.args.join(" ")));
+    assert_eq!(
+        exports,
+        ["--no-root --only main --only prod", "--no-root --only=docs"]
+    );
+}
+
+#[test]
 fn only_the_commands_of_a_project_run_on_this_machine() {
     for command in [
         "npm ci",

@@ -1,4 +1,5 @@
 //! What the programs in the `RUN` lines of a Dockerfile mean for a build.
+use std::collections::BTreeMap;
 use std::fmt;
 
 use minicloud_shell::{Outcome, Program, path};
@@ -24,8 +25,18 @@ const NODE_TOOLS: &str = "npm pnpm yarn";
 /// The shell of a task does the work of these, so their files need not be copied.
 const SUPPLIED: &str = "dumb-init gosu su-exec tini";
 /// The endings of the files that can describe dependencies.
-const MANIFESTS: [&str; 9] = [
-    ".txt", ".in", ".pip", ".toml", ".lock", ".cfg", ".whl", "Pipfile", "setup.py",
+const MANIFESTS: [&str; 10] = [
+    ".txt", ".in", ".pip", ".toml", ".lock", ".cfg", ".whl", "Pipfile", "setup.py", "pip.conf",
+];
+/// The variables with these beginnings can say where an installer finds its packages.
+const INSTALLER_VARIABLES: [&str; 7] = [
+    "HOME",
+    "PDM_",
+    "PIP_",
+    "PIPENV_",
+    "UV_",
+    "VIRTUAL_ENV",
+    "XDG_CONFIG_HOME",
 ];
 
 pub enum Use {
@@ -33,6 +44,8 @@ pub enum Use {
     System,
     /// It would change the settings of a tool, which are those of this machine.
     Settings,
+    /// `pip config`
+    PipSettings,
     /// It has no effect on an image, except that it creates these folders.
     Nothing(Vec<String>),
     /// A tool with its arguments, and the folders that it creates.
@@ -68,6 +81,9 @@ pub trait Runner {
 #[derive(Clone)]
 pub struct Install {
     pub tool: &'static str,
+    /// The program whose settings apply. It differs from the tool for `uv pip install`.
+    pub program: &'static str,
+    pub env: BTreeMap<String, String>,
     pub args: Vec<String>,
     pub folder: String,
     /// The files of its stage that it may read.
@@ -75,13 +91,20 @@ pub struct Install {
 }
 
 impl Install {
-    pub fn new(tool: &'static str, args: Vec<String>, folder: &str, tree: &Tree) -> Install {
+    pub fn new(tool: &'static str, args: Vec<String>, program: &Program, tree: &Tree) -> Install {
+        let (folder, mut env) = (&program.folder, program.env.clone());
+        env.retain(|name, _| INSTALLER_VARIABLES.iter().any(|it| name.starts_with(it)));
+        let settings = env
+            .get("PIP_CONFIG_FILE")
+            .map(|it| path::resolve(folder, it));
+
         let mut manifests = Tree::default();
         manifests.insert(folder, Entry::Folder).ok();
         for (name, entry) in tree.below("/") {
             let is_manifest =
                 MANIFESTS.iter().any(|it| name.ends_with(it)) && *entry != Entry::Folder;
-            if is_manifest && !name.contains("node_modules/") {
+            let is_settings = settings.as_ref().is_some_and(|it| it[1..] == *name);
+            if (is_manifest || is_settings) && !name.contains("node_modules/") {
                 manifests
                     .insert(&path::resolve("/", name), entry.clone())
                     .ok();
@@ -89,6 +112,12 @@ impl Install {
         }
         Install {
             tool,
+            program: match program.args.iter().take(3).position(|it| it == "uv") {
+                Some(0) => "uv",
+                Some(2) if program.args[1] == "-m" => "uv",
+                _ => tool,
+            },
+            env,
             args,
             folder: folder.to_owned(),
             manifests,
@@ -186,7 +215,7 @@ pub fn classify(args: &[String]) -> Use {
             Use::Install("pipenv", owned(rest), Vec::new())
         }
         ["pdm", "install" | "sync", rest @ ..] => Use::Install("pdm", owned(rest), Vec::new()),
-        ["poetry", "export", rest @ ..] => export("poetry", rest, &["--no-root", "--only", "main"]),
+        ["poetry", "export", rest @ ..] => poetry_export(rest),
         ["uv", "export", rest @ ..] => export("uv", rest, &["--no-install-project"]),
         [
             "pip",
@@ -197,7 +226,8 @@ pub fn classify(args: &[String]) -> Use {
         | ["uv", "python", "install", ..]
         | ["poetry", "cache" | "check" | "config" | "lock", ..]
         | ["npm" | "pnpm" | "yarn", "cache", ..] => Use::Nothing(Vec::new()),
-        ["npm" | "pip" | "pnpm" | "yarn", "config", ..] => Use::Settings,
+        ["pip", "config", ..] => Use::PipSettings,
+        ["npm" | "pnpm" | "yarn", "config", ..] => Use::Settings,
         ["npm", "install" | "i", rest @ ..] if installs_only_tools(rest) => {
             Use::Nothing(Vec::new())
         }
@@ -263,6 +293,22 @@ fn pip_install(words: &[&str]) -> Use {
         }
     }
     Use::Install("pip", args, folders)
+}
+
+/// Unlike `poetry install`, it takes only the group `main`, and those that its options add.
+fn poetry_export(words: &[&str]) -> Use {
+    let has = |option: &str| words.iter().any(|it| it.split('=').next() == Some(option));
+    if has("--only") || has("--all-groups") {
+        return export("poetry", words, &["--no-root"]);
+    }
+
+    let only = Vec::from_iter(words.iter().map(|word| match word.strip_prefix("--with") {
+        Some(rest) if rest.is_empty() || rest.starts_with('=') => format!("--only{rest}"),
+        _ if *word == "--dev" => "--only=dev".to_owned(),
+        _ => (*word).to_owned(),
+    }));
+    let only = Vec::from_iter(only.iter().map(String::as_str));
+    export("poetry", &only, &["--no-root", "--only", "main"])
 }
 
 fn export(tool: &'static str, words: &[&str], defaults: &[&str]) -> Use {

@@ -161,6 +161,7 @@ fn stage(installs: &[Install], work: &Work) -> anyhow::Result<(std::path::PathBu
         }
         list.push(serde_json::json!({
             "tool": install.tool, "root": own.to_string_lossy(), "folder": install.folder, "args": install.args,
+            "program": install.program, "env": install.env,
         }));
     }
 

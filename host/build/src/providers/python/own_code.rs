@@ -24,7 +24,7 @@ static THREADS: LazyLock<Regex> = LazyLock::new(|| {
     pattern(
         r"(?x) \bthreading\.(Thread|Timer) \s* [(),] | \bstart_new_thread \(
              | (^|[^\w.]) (Thread \( \s* ($ | target\b | daemon\b | name\b) | BackgroundScheduler \()
-             | ^class \s+ \w+ \( Thread \)",
+             | ^class \s+ \w+ \( (Thread \) | .* \bThreadingMixIn\b) | \bThreading(HTTP|TCP|UDP)Server \(",
     )
 });
 static PROCESSES: LazyLock<Regex> = LazyLock::new(|| {
@@ -41,6 +41,10 @@ static MISSING: LazyLock<Regex> = LazyLock::new(|| {
     pattern(
         r"^(?:import|from)\s+(bz2|ctypes|lzma|mmap|compression\.zstd|gevent|greenlet|uvloop|sqlalchemy\.ext\.asyncio)\b",
     )
+});
+/// A task runs this tool inside its caller.
+static IN_PLACE: LazyLock<Regex> = LazyLock::new(|| {
+    pattern(r#"\b(os\.system|subprocess\.(run|call|check_call))\(\s*\[?\s*f?["']pybabel[ "']"#)
 });
 static STRINGS: LazyLock<Regex> = LazyLock::new(|| {
     pattern(r#"(?s)""".*?"""|'''.*?'''|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'|#[^\n]*"#)
@@ -84,7 +88,7 @@ fn first_uses(text: &str) -> BTreeMap<String, usize> {
     let mut uses = BTreeMap::new();
     // The indentation of the outermost `try` or `if`. An import inside has a fallback, or is for another system.
     let mut guard = None;
-    for (whole, number) in code.lines().zip(1..) {
+    for ((whole, original), number) in code.lines().zip(text.lines()).zip(1..) {
         let line = whole.trim();
         if line.is_empty() {
             continue;
@@ -100,7 +104,9 @@ fn first_uses(text: &str) -> BTreeMap<String, usize> {
         let feature = match MISSING.captures(line) {
             Some(module) if guard.is_none() => format!("the module {}", &module[1]),
             _ if THREADS.is_match(line) => "threads".to_owned(),
-            _ if PROCESSES.is_match(line) => "subprocesses".to_owned(),
+            _ if PROCESSES.is_match(line) && !IN_PLACE.is_match(original) => {
+                "subprocesses".to_owned()
+            }
             _ => continue,
         };
         uses.entry(feature).or_insert(number);
@@ -135,6 +141,7 @@ mod tests {
         ]);
         let list = "subprocesses (a.py:3), the module mmap (a.py:5), threads (b.py:1, c.py:2):";
         assert!(found.as_ref().unwrap().contains(list), "{found:?}");
+        assert!(note_for(&[("/a.py", "class S(socketserver.ThreadingMixIn, A):")]).is_some());
         assert!(
             note_for(&[("/a.py", "from sqlalchemy.ext.asyncio import AsyncSession")]).is_some()
         );
@@ -143,7 +150,7 @@ mod tests {
     #[test]
     fn tests_comments_guarded_imports_and_namesakes_give_no_note() {
         let harmless = "# os.fork()\nx = 'os.fork()'\ntry:\n    import ctypes\nexcept ImportError:\n    pass\n\
-                        class Thread(Model):\n    pass\nThread(title=1)\nThreadPoolExecutor(2)";
+                        class Thread(Model):\n    pass\nThread(title=1)\nos.system('pybabel init -l ' + a)\nThreadPoolExecutor(2)";
         let files = [("/a.py", harmless), ("/shop/tests/a.py", "os.fork()")];
         assert_eq!(note_for(&files), None);
     }
