@@ -15,6 +15,7 @@ mod node_sqlite;
 mod packages;
 mod postgres;
 mod programs;
+mod python_as_on_linux;
 mod queues;
 mod recipes;
 mod ruby;

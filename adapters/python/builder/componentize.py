@@ -8,7 +8,7 @@ import shutil
 import sys
 from pathlib import Path
 
-from . import packages, removed, tools
+from . import annotations, packages, removed, tools
 from .errors import BuildError, progress
 from .snapshot import KDF
 
@@ -25,21 +25,22 @@ def run(installed: list[packages.Package], adapter: Path, wit: Path, folder: Pat
     """Returns a folder with the results. `stage` must contain the folder `packages`."""
     for name in ("entry", "exchange", "result", "environment/lib/site-packages"):
         (stage / name).mkdir(parents=True)
+    is_eager = annotations.has_old_reader(stage / "packages")
     stage_adapter(adapter / "guest", stage)
     stage_time_zones(folder, stage / "packages")
     removed.stage(folder, stage / "packages")
     stage_wit(adapter / "wit", wit, stage / "wit")
 
     command: list[str | Path] = [sys.executable, "-I", "-c", SCRIPT, folder, "--wit-path=wit", "--features=tls"]
-    world = "service-with-trust" if (stage / "packages/minicloud_postgres").exists() else "service"
-    command += [f"--world=minicloud:python/{world}", "componentize", "minicloud_entry", "--output=result/component.wasm"]
+    command += ["--world=minicloud:python/service", "componentize", "minicloud_entry", "--output=result/component.wasm"]
     command += [f"--python-path={name}" for name in ("entry", "packages", "exchange")]
     # Without a virtual environment, componentize-py adds the packages of this machine.
     env = tools.inherited("LD_LIBRARY_PATH", "TMPDIR") | {"VIRTUAL_ENV": str(stage / "environment")}
     while True:
         shutil.rmtree(stage / "exchange")
         (stage / "exchange").mkdir()
-        (stage / "exchange/plan.json").write_text(json.dumps([package._asdict() for package in installed]))
+        plan = {"packages": [package._asdict() for package in installed], "has_eager_annotations": is_eager}
+        (stage / "exchange/plan.json").write_text(json.dumps(plan))
         result = tools.run(command, env=env, cwd=stage)
 
         names = largest(installed, stage / "packages") if TOO_LARGE in result.stderr else []

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from . import native, reach
-from .errors import Obstacles, progress
+from .errors import NEEDED, Obstacles, progress
 
 BINARY = re.compile(r".*\.(?:so(?:\.\d+)*|pyd|dll|dylib)")
 # Programs, type hints, C sources, and files of the installer, some of which contain paths of this machine.
@@ -35,14 +35,18 @@ class Package(NamedTuple):
     # What follows the name in the message, if the package cannot work.
     obstacle: str = ""
     is_ported: bool = False
+    # The packages whose import always imports this one.
+    importers: tuple[str, ...] = ()
 
 
 def prepare(folder: Path) -> list[Package]:
     """Raises `Obstacles`, unless only the snapshot can complete their list. `judge` raises them in that case."""
     infos = {name: info for name, (_, info) in installed(folder).items()}
     users = [name for name, info in infos.items() if "cffi" in required_by(info)]
+    tops = {name: top_modules({row[0] for row in recorded(folder, info)}) for name, info in infos.items()}
     found = {name: strip(folder, info) for name, info in infos.items()}
     packages = [package for package in found.values() if package]
+    packages = [package._replace(importers=importers_of(package, packages, tops, folder)) for package in packages]
     if "cffi" in found and not is_cffi_needed(users, found):
         remove(folder, infos["cffi"])
         packages = [package for package in packages if package.name != "cffi"]
@@ -55,6 +59,16 @@ def prepare(folder: Path) -> list[Package]:
     if not any(package.extensions for package in packages):
         reject(packages)
     return packages
+
+
+def importers_of(wanted: Package, others: list[Package], tops: dict[str, list[str]], folder: Path) -> tuple[str, ...]:
+    users = [other.name for other in others if (wanted.obstacle or wanted.extensions) and wanted.name in other.requires]
+    return tuple(name for name in users if tops[name] and reach.needs_extension(folder, tops[name], tops[wanted.name]))
+
+
+def notes_about(packages: list[Package]) -> list[str]:
+    found = ((package.name, *native.THREADS[package.name]) for package in packages if package.name in native.THREADS)
+    return [f"{name} fails at {part}, because a task has no threads: {remedy}" for name, part, remedy in found]
 
 
 def installed(folder: Path) -> dict[str, tuple[str, Path]]:
@@ -179,6 +193,7 @@ def reject(packages: list[Package]) -> None:
     for package in (package for package in packages if package.obstacle):
         users = [other.name for other in packages if package.name in other.requires]
         origin = f" (required by {', '.join(users)})" if users else ""
-        items.append((package.name, f"{package.name}{origin} {package.obstacle}"))
+        need = f"; {package.importers[0]} {NEEDED}" if package.importers else ""
+        items.append((package.name, f"{package.name}{origin} {package.obstacle}{need}"))
     if items:
         raise Obstacles(items)

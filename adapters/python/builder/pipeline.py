@@ -5,7 +5,19 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from . import application, consent, files, installs, options, programs, requirements, selection, snapshot, syntax
+from . import (
+    application,
+    consent,
+    errors,
+    files,
+    installs,
+    options,
+    programs,
+    requirements,
+    selection,
+    snapshot,
+    syntax,
+)
 from .errors import BuildError, Obstacles
 from .project import Project
 
@@ -50,13 +62,16 @@ def run(job: Job) -> dict[str, Any]:
         detection, needs = detect(project, sources, job.app), requirements.collect(project)
         if detection.problem:
             needs.notes.append(f"{detection.problem}; until then, the image needs a command")
-    wanted = needs.without([*job.skipped, *programs.LEFT_OUT])
+    # A name with a colon is a setting of a tool, and no package.
+    wanted = needs.without([*(name for name in job.skipped if ":" not in name), *programs.LEFT_OUT])
     # A plug-in can require the project itself, which the index may lack or have in another version.
     wanted = wanted._replace(skipped=(*wanted.skipped, *(local.name for local in needs.projects)))
 
     changed = files.changed(sources, job.work / "files")
     syntax.check({name: data for name, data in changed.items() if name.endswith(".py")}, job.tools)
     scripts = install(job, wanted, needs.obstacles)
+    if (job.work / snapshot.NOTES).is_file():
+        needs.notes += json.loads((job.work / snapshot.NOTES).read_bytes())
     for local in needs.projects:
         scripts |= programs.scripts_of(local.metadata.get("entry_points.txt", ""))
 
@@ -74,7 +89,7 @@ def run(job: Job) -> dict[str, Any]:
         "has_application": detection.entry is not None,
         "from_procfile": detection.is_from_procfile,
         "obstacles": [
-            {"subject": "" if subject in NO_PACKAGES else subject, "text": text}
+            {"subject": "" if subject in NO_PACKAGES or text.endswith(errors.NEEDED) else subject, "text": text}
             for subject, text in dict.fromkeys(needs.obstacles)
         ],
         "notes": list(dict.fromkeys(needs.notes)),

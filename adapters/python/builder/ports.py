@@ -49,7 +49,9 @@ class Recipe(NamedTuple):
 RECIPES = {
     "argon2-cffi-bindings": Recipe(hashers.argon2, "21.2.0", "26.2.0", hashers.ARGON2_NOTE),
     "bcrypt": Recipe(hashers.bcrypt, "3.1.7", "5.1.0", hashers.BCRYPT_NOTE),
-    "cryptography": Recipe(cryptography.supply, "", "", cryptography.NOTE, cryptography.VERSIONS, cryptography.PROGRAMS),
+    "cryptography": Recipe(
+        cryptography.supply, "", "", cryptography.NOTE, cryptography.VERSIONS, cryptography.PROGRAMS
+    ),
     "pillow": Recipe(pillow.supply, "9.5.0", "13.1.0", pillow.NOTE),
 }
 

@@ -20,6 +20,7 @@ ADAPTER = Path(__file__).resolve().parent.parent
 # The library of `guests/kdf`. minicloud writes it beside the files of the adapter.
 KDF = "kdf.wasm"
 SCRIPTS = "scripts.json"
+NOTES = "notes.json"
 RESULTS = ("component.wasm", "library")
 SHARED_SNAPSHOTS_MAX = 8
 
@@ -37,10 +38,12 @@ def update(requirements: Requirements, tools: Path, work: Path, goal: Goal) -> N
     base = digest([*own, *(part for folder in inputs for part in contents(folder))])
     wanted = digest([base.encode(), repr(requirements[1:]).encode(), consent.summary()])
     stamp = work / "requirements.digest"
-    if files.has_content(stamp, wanted.encode()) and all((work / name).is_file() for name in (*RESULTS, SCRIPTS)):
+    if files.has_content(stamp, wanted.encode()) and all(
+        (work / name).is_file() for name in (*RESULTS, SCRIPTS, NOTES)
+    ):
         return
 
-    for path in (stamp, work / SCRIPTS):
+    for path in (stamp, work / SCRIPTS, work / NOTES):
         path.unlink(missing_ok=True)
     stage = work / "stage"
     shutil.rmtree(stage, ignore_errors=True)
@@ -79,6 +82,7 @@ def provide(requirements: Requirements, base: str | None, wit: Path, tools: Path
     folder = wheels.install(postgres.with_wheels(requirements), tools, stage, shared / "wheels", goal)
     (work / SCRIPTS).write_text(json.dumps(programs.scripts_in(folder)))
     installed = packages.prepare(folder)
+    (work / NOTES).write_text(json.dumps(packages.notes_about(installed)))
     postgres.adapt(folder)
 
     if base is None:
@@ -105,7 +109,7 @@ def provide(requirements: Requirements, base: str | None, wit: Path, tools: Path
 
 def contents(folder: Path) -> Iterable[bytes]:
     for path in sorted(folder.rglob("*")):
-        if path.suffix in (".py", ".wat", ".wit", ".c", ".h"):
+        if path.suffix in (".py", ".wat", ".wit", ".c", ".h", ".keys", ".options", ".workers"):
             yield os.fsencode(path.relative_to(folder))
             yield path.read_bytes()
 

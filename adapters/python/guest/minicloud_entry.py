@@ -22,6 +22,13 @@ sys.path[:] = [library.STANDARD, library.PACKAGES, "/world", "/bundled"]
 
 
 def set_up() -> None:
+    from minicloud_runtime import file_locks, locales, modes, zone
+
+    zone.install()
+    locales.install()
+    modes.install()
+    file_locks.install()
+
     from minicloud_runtime import names, passwords, polling, signals, sqlite, system, tcp, terminal, transfers
 
     system.install()

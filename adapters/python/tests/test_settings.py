@@ -29,9 +29,22 @@ class SettingsTest(FolderTest):
         lines = ["[other]", "a = 1", "[uwsgi]", "; no", "name = shop", "module = %(name).wsgi", "http = :$(PORT)"]
         lines += ["if-env = COUNT", "workers = %(_)", "endif =", "if-env = MISSING", "threads = 9", "endif ="]
         self.enter({"a.ini": "\n".join(lines)}, PORT="81", COUNT="3")
-        expected = {"master": "true", "ini": "a.ini", "name": "shop", "module": "shop.wsgi", "http": ":81"}
+        expected = {"master": "true", "ini": "a.ini", "module": "shop.wsgi", "http": ":81"}
         settings = uwsgi_settings.read(["--master", "a.ini"])
         self.assertEqual(settings, {name: [value] for name, value in (expected | {"processes": "3"}).items()})
+
+    def test_a_setting_that_is_not_honoured_stops_the_server_until_it_is_skipped(self):
+        file = "daemon = False\nprotocol = 'http'\numask = 0\nsyslog = True\nbacklog = 9"
+        self.enter({"gunicorn.conf.py": file}, GUNICORN_CMD_ARGS="--statsd-host a:1")
+        names = gunicorn_settings.changed(gunicorn_settings.read(["app"]))
+        with self.assertRaisesRegex(
+            SystemExit, r"\A.*'gunicorn:syslog' to 'skip'\n.*'gunicorn:statsd_host' to 'skip'\Z"
+        ):
+            gunicorn_settings.TABLE.check(names)
+
+        os.environ["MINICLOUD_SKIP"] = "gunicorn:syslog,gunicorn:statsd_host"
+        gunicorn_settings.TABLE.check(names)
+        self.assertRaisesRegex(SystemExit, "uwsgi:syslog", uwsgi_settings.TABLE.check, ["master", "syslog"])
 
     def test_uwsgi_adds_headers_and_keeps_other_rules_for_the_refusal(self):
         others = ["^/old redirect:/new", "( addheader:A: b", "^/(.*) addheader:A: $1"]

@@ -3,10 +3,13 @@
 import contextlib
 import gettext
 import io
-import logging
+import os
 import sqlite3
+import ssl
+import time
+from unittest import mock
 
-from minicloud_runtime import sqlite_time, translations
+from minicloud_runtime import sqlite_time, tls_ciphers, translations
 from minicloud_runtime.programs import access_log
 
 from . import FolderTest
@@ -33,22 +36,43 @@ class StandInsTest(FolderTest):
             start_response("201 Created", [("X-Id", "7")])(b"ab")
             return [b"cde"]
 
-        self.addCleanup(logging.getLogger("gunicorn.access").handlers.clear)
         environ = {"REQUEST_METHOD": "PUT", "RAW_URI": "/a?b", "SERVER_PROTOCOL": "HTTP/1.1", "REMOTE_ADDR": "::1"}
         environ |= {"HTTP_USER_AGENT": 'x"\ny', "HTTP_AUTHORIZATION": "Basic YWRtaW46cHc=", "HTTP_X_VIA": "z"}
-        with contextlib.redirect_stdout(io.StringIO()) as output:
-            logged = access_log.logged(application, "-", access_log.FORMAT + " %({x-id}o)s %({X-Via}i)s %(T)d")
+        with self.assertLogs("gunicorn.access") as logs:
+            logged = access_log.logged(application, access_log.FORMAT + " %({x-id}o)s %({X-Via}i)s %(T)d")
             body = logged(environ, lambda *_: len)
             self.assertEqual(list(body), [b"cde"])
             body.close()
-        self.assertRegex(output.getvalue(), r'\A::1 - admin \[.*\] "PUT /a\?b HTTP/1.1" 201 5 "-" "x\\"\\x0ay" 7 z 0\n')
+        self.assertRegex(
+            logs.records[0].getMessage(), r'\A::1 - admin \[.*\] "PUT /a\?b HTTP/1.1" 201 5 "-" "x\\"\\x0ay" 7 z 0$'
+        )
 
-    def test_local_time_is_utc_in_sqlite(self):
+    def test_sqlite_converts_to_local_time_and_back(self):
+        self.addCleanup(time.tzset)
+        patch = mock.patch.dict(os.environ, TZ="JST-9")
+        patch.start()
+        self.addCleanup(patch.stop)
+        time.tzset()
+
         with contextlib.closing(sqlite_time.add_to(sqlite3.connect(":memory:"))) as database:
             database.execute("CREATE TABLE t (a, b DEFAULT (datetime(0, 'unixepoch', 'LocalTime', '+1 day')))")
             database.execute("CREATE INDEX days ON t (date(b))")
             database.execute("INSERT INTO t (a) VALUES (strftime('utc %H', '10:00', ?))", ["utc"])
-            self.assertEqual(database.execute("SELECT * FROM t").fetchall(), [("utc 10", "1970-01-02 00:00:00")])
+            self.assertEqual(database.execute("SELECT * FROM t").fetchall(), [("utc 01", "1970-01-02 09:00:00")])
+
+    def test_a_cipher_list_excludes_what_it_does_in_openssl(self):
+        for text in (
+            "DEFAULT@SECLEVEL=1",
+            "HIGH:!aNULL:!kRSA:!MD5",
+            "ECDHE+AESGCM:ECDHE+CHACHA20:DHE+AESGCM:RSA+AES:!aNULL:!eNULL:!DSS:!AESCCM",
+            "ECDH+AESGCM",
+            "ALL:-AES128:!aRSA:+AES256",
+            "RSA:ECDHE-RSA-AES256-GCM-SHA384",
+        ):
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+            context.set_ciphers(text)
+            allowed = {cipher["name"] for cipher in context.get_ciphers()}
+            self.assertEqual(set(tls_ciphers.excluded_by(text)), set(tls_ciphers.SUITES) - allowed, text)
 
     def test_translations_are_compiled(self):
         root = self.folder({"a.po": CATALOG, "bad.po": "msgid what\nnext"})

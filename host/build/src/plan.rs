@@ -71,6 +71,11 @@ impl Plan {
         &self.findings
     }
 
+    /// What the user has accepted with `skip`.
+    pub fn skip(&self) -> &[String] {
+        &self.options.skip
+    }
+
     /// Whether the image has programs, so that its command, entrypoint and folder count.
     pub fn has_programs(&self) -> bool {
         self.provider.has_programs(self)

@@ -60,7 +60,7 @@ fn check_python(kind: &str, options: &str) {
     ));
     shop.ok(&format!("build -t app {kind}"));
     shop.ok(&format!(
-        "service create --name app {FLAGS} --egress {ip} --egress-ca cert.pem app"
+        "service create --name app {FLAGS} --egress {ip} --egress-ca cert.pem --instances auto app"
     ));
 
     let log = format!(

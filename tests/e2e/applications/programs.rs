@@ -80,7 +80,10 @@ fn wsgi_servers() {
     for (port, (command, who)) in (PORT..).zip(servers) {
         assert_eq!(serve(&shop, port, "", command, "/"), format!("hello {who}"));
     }
-    wait_for_log(&shop, "web-8001", "have no effect: harakiri");
+    assert_contains(
+        &shop.refused("run --rm app uwsgi uwsgi.ini --chroot /"),
+        "add 'uwsgi:chroot' to 'skip'",
+    );
 }
 
 #[test]

@@ -33,13 +33,26 @@ class Server:
         self.loop = asyncio.new_event_loop()
         asyncio.set_event_loop(self.loop)
 
+        self.events: asyncio.Queue[Message] = asyncio.Queue()
         self.startup: asyncio.Future[None] = self.loop.create_future()
+        self.shutdown: asyncio.Future[None] = self.loop.create_future()
         self.lifespan = self.loop.create_task(self.run_lifespan())
         self.loop.run_until_complete(self.startup)
 
+    def has_background_tasks(self) -> bool:
+        return bool(asyncio.all_tasks(self.loop) - {self.lifespan})
+
+    def shut_down(self) -> None:
+        self.events.put_nowait({"type": "lifespan.shutdown"})
+        self.loop.run_until_complete(self.shutdown)
+
+        if tasks := asyncio.all_tasks(self.loop):
+            for task in tasks:
+                task.cancel()
+            self.loop.run_until_complete(asyncio.wait(tasks, timeout=LEFTOVER_SECONDS_MAX))
+
     async def run_lifespan(self) -> None:
-        """Sends the startup event. There is no shutdown event, because the node drops instances without notice."""
-        events: asyncio.Queue[Message] = asyncio.Queue()
+        events = self.events
         events.put_nowait({"type": "lifespan.startup"})
 
         async def send(message: Message) -> None:
@@ -48,6 +61,9 @@ class Server:
             elif message["type"] == "lifespan.startup.failed":
                 reason = message.get("message", "").rstrip()
                 self.startup.set_exception(RuntimeError(f"the startup of the application failed:\n{reason}"))
+            elif message["type"] in ("lifespan.shutdown.complete", "lifespan.shutdown.failed"):
+                sys.stderr.write(message.get("message", ""))
+                self.shutdown.set_result(None)
             else:
                 raise RuntimeError(f"unexpected message in the lifespan protocol: {message['type']}")
 
@@ -59,8 +75,9 @@ class Server:
             if not self.startup.done() and events.empty():
                 print(f"continuing without lifespan events after {error!r}", file=sys.stderr)
         finally:
-            if not self.startup.done():
-                self.startup.set_result(None)
+            for future in (self.startup, self.shutdown):
+                if not future.done():
+                    future.set_result(None)
 
     def handle(self, exchange: Exchange) -> None:
         connection = Connection(exchange, self.loop)

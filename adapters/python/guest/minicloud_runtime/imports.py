@@ -8,7 +8,10 @@ import os
 import sys
 from importlib.machinery import ExtensionFileLoader, FileFinder, ModuleSpec, SourceFileLoader
 from importlib.util import source_hash, spec_from_loader
-from types import CodeType
+from types import CodeType, ModuleType
+from typing import Any
+
+from . import annotations, preloaded
 
 CACHE = "/tmp/.python-bytecode"
 # Smaller modules compile faster than a file can be read.
@@ -22,6 +25,19 @@ compiled: dict[str, CodeType] = {}
 
 
 class Loader(SourceFileLoader):
+    def exec_module(self, module: ModuleType) -> None:
+        name = module.__name__
+        if preloaded.is_recording:
+            preloaded.execute(name, self.path, self.get_code(name), vars(module))
+        # The import system returns what `sys.modules` has afterwards.
+        elif not (sys.modules.get(name) is module and preloaded.restore(name, self.path)):
+            super().exec_module(module)
+
+    def source_to_code(self, data: Any, path: Any, *_: Any, **options: Any) -> CodeType:  # type: ignore[override]
+        if annotations.is_eager and isinstance(data, bytes) and not str(path).startswith("/python/"):
+            data = annotations.rewritten(data, path)
+        return super().source_to_code(data, path, **options)
+
     def get_code(self, fullname: str) -> CodeType:
         path = self.get_filename(fullname)
         if path in compiled:
@@ -68,7 +84,7 @@ def compile_ahead(stem: str) -> None:
 
 
 def store(path: str, data: bytes) -> None:
-    temporary = f"{path}.{os.urandom(8).hex()}"
+    temporary = f"{path}.{preloaded.urandom(8).hex()}"
     try:
         if not os.path.isdir(CACHE):
             os.mkdir(CACHE)
@@ -83,6 +99,7 @@ def store(path: str, data: bytes) -> None:
 def forget(names: list[str]) -> None:
     """Removes preloaded modules whose names the project uses for its own modules."""
     for name in names:
+        preloaded.hidden.pop(name, None)
         if name in sys.modules and isinstance(getattr(sys.modules[name], "__loader__", None), SourceFileLoader):
             for loaded in [loaded for loaded in sys.modules if loaded.partition(".")[0] == name]:
                 del sys.modules[loaded]

@@ -11,10 +11,9 @@ import uuid
 from typing import Any
 
 import wit_world
-from componentize_py_types import Err
 from wit_world.imports import environment
 
-from . import clock, finalizer, imports, library, lifecycle, output, system
+from . import clock, finalizer, imports, library, lifecycle, output, zone
 from .exchange import ClientDisconnected, Exchange
 from .programs import commands, ending, installed, serving
 
@@ -34,12 +33,17 @@ class WitWorld:
 
         if status == 0 and (offer := serving.offered):
             output.flush()
-            return wit_world.Outcome_Serve(wit_world.Server(offer.port, offer.instances))
+            return wit_world.Outcome_Serve(wit_world.Server(offer.address.port, offer.options.processes))
         ending.finish()
         return wit_world.Outcome_Exit(status)
 
-    def prepare(self) -> None:
-        raise Err("this image needs minicloud 0.5 on all nodes: upgrade them")
+    def server_limits(self) -> Any:
+        assert serving.offered, "the node asks only a server"
+        _, address, options = serving.offered
+        return wit_world.Limits(options.timeout_seconds, min(options.requests, serving.NUMBER_MAX), address.is_local)
+
+    def end_server(self, is_last: bool) -> None:
+        ending.finish(is_last)
 
 
 class IncomingHandler:
@@ -85,7 +89,7 @@ def resume() -> None:
     for generator in generators:
         random.Random.seed(generator)
 
-    system.check_time_zone()
+    zone.tzset()
     folder = os.environ.get("PWD", "/")
     try:
         os.chdir(folder)

@@ -13,6 +13,8 @@ SUSPECTED_SERVER_SECONDS = 15.0
 
 # `step`, `last` or `further`, and nothing during the build.
 role = ""
+# Whether the service sets the number of instances.
+has_instances = False
 # From this time on, a wait means that the program is ready.
 ready_at = math.inf
 is_ready = False
@@ -20,7 +22,8 @@ noted: set[str] = set()
 
 
 def resume() -> None:
-    global role
+    global has_instances, role
+    has_instances = bool(os.environ.pop("MINICLOUD_INSTANCES", ""))
     role = os.environ.pop("MINICLOUD_PROGRAM", "last")
 
 

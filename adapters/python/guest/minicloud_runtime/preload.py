@@ -12,7 +12,7 @@ import sys
 import warnings
 from typing import Any
 
-from . import patches, warm_up
+from . import annotations, imports, preloaded, warm_up
 
 STANDARD_MODULES = """
     base64 calendar contextlib copy csv dataclasses datetime decimal email.message email.mime.multipart email.mime.text
@@ -64,23 +64,23 @@ class Watcher:
 
 def run(plan_path: str, report_path: str) -> None:
     with open(plan_path, encoding="utf-8") as file:
-        packages = json.load(file)
+        plan = json.load(file)
     for name in STANDARD_MODULES.split():
         importlib.import_module(name)
     mimetypes.init()
 
+    annotations.is_eager = plan["has_eager_annotations"]
+    preloaded.record()
     watcher = Watcher()
     sys.meta_path.append(watcher)
-    report = {package["name"]: load_package(package, watcher) for package in packages}
+    report = {package["name"]: load_package(package, watcher) for package in plan["packages"]}
     sys.meta_path.remove(watcher)
 
-    for patch in patches.PATCHES:
-        if patch.__name__ in sys.modules:
-            patch()
     for warm in warm_up.WARM_UPS:
         if warm.__name__ in sys.modules:
             # An old version can lack what the sample uses. Its first request is then only slower.
             attempt(warm)
+    preloaded.hide(imports.compiled)
 
     with open(report_path, "w", encoding="utf-8") as file:
         json.dump(report, file)

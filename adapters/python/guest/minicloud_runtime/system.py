@@ -1,21 +1,17 @@
-"""The functions of Unix that programs call in passing. A task has one user, and its files have no modes or owners."""
+"""The functions of Unix that programs call in passing. A task has one user, and its files have no owners."""
 
 import os
 import sys
-import time
 import types
 from typing import Any, NamedTuple, NoReturn
 
 from wit_world.imports import exit as node
 
-from . import lifecycle, output, sqlite
+from . import output, sqlite
 
 # Not 0, because some programs refuse to run as root.
 USER_ID = 1000
 USER_NAME = "app"
-UTC_NAMES = ("", "UTC", "UTC0", "GMT", "Etc/UTC", "Etc/GMT", "UCT", "Universal", "Zulu")
-
-mask = 0o022
 
 
 class User(NamedTuple):
@@ -37,11 +33,10 @@ class Group(NamedTuple):
 
 def install() -> None:
     functions: dict[str, Any] = dict.fromkeys(("getuid", "geteuid", "getgid", "getegid"), lambda: USER_ID)
-    functions |= dict.fromkeys(("chmod", "fchmod", "chown", "fchown", "lchown"), check_file)
+    functions |= dict.fromkeys(("chown", "fchown", "lchown"), check_file)
     functions |= {"getgroups": lambda: [USER_ID], "getlogin": lambda: USER_NAME, "getppid": lambda: 0}
-    functions |= {"umask": umask, "cpu_count": lambda: 1, "process_cpu_count": lambda: 1, "_exit": exit_now}
+    functions |= {"cpu_count": lambda: 1, "process_cpu_count": lambda: 1, "_exit": exit_now}
     vars(os).update(functions)
-    vars(time).update(tzset=check_time_zone)
 
     add_module("pwd", struct_passwd=User, getpwuid=user, getpwnam=user, getpwall=lambda: [user(USER_ID)])
     add_module("grp", struct_group=Group, getgrgid=group, getgrnam=group, getgrall=lambda: [group(USER_ID)])
@@ -57,12 +52,6 @@ def check_file(path: Any, *_: object, **options: Any) -> None:
     os.stat(path, dir_fd=options.get("dir_fd"))
 
 
-def umask(new: int, /) -> int:
-    global mask
-    previous, mask = mask, new
-    return previous
-
-
 def user(key: int | str, /) -> User:
     if key not in (USER_ID, USER_NAME):
         raise KeyError(f"no such user: {key}")
@@ -73,12 +62,6 @@ def group(key: int | str, /) -> Group:
     if key not in (USER_ID, USER_NAME):
         raise KeyError(f"no such group: {key}")
     return Group(USER_NAME, "x", USER_ID, [])
-
-
-def check_time_zone() -> None:
-    """The C library of WASI knows only UTC."""
-    if (zone := os.environ.get("TZ", "").removeprefix(":")) not in UTC_NAMES:
-        lifecycle.note_once(f"datetime.now() and date.today() use UTC, not {zone}: pass a time zone to get local time")
 
 
 def exit_now(status: int) -> NoReturn:

@@ -7,6 +7,8 @@ import errno
 import socket
 import time
 import weakref
+from collections.abc import Callable
+from contextlib import AbstractContextManager
 from select import POLLIN, POLLOUT
 from typing import TYPE_CHECKING, Any
 
@@ -33,7 +35,8 @@ TOKEN_BYTES = 32
 class Upgrade:
     """The request of an `ssl.SSLObject` to start TLS on whichever socket sends its token."""
 
-    def __init__(self, server_name: str) -> None:
+    def __init__(self, server_name: str, trusting: Callable[[], AbstractContextManager[None]]) -> None:
+        self.trusting = trusting
         self.server_name = server_name
         self.channel: Channel | None = None
 
@@ -205,7 +208,8 @@ class Socket(NativeSocket):  # type: ignore[misc]
 
     def _send(self, data: memoryview, timeout: float | None) -> int:
         if len(data) == TOKEN_BYTES and (upgrade := upgrades.pop(bytes(data), None)):
-            self._open().start_tls(upgrade.server_name, notice=bytes(data))
+            with upgrade.trusting():
+                self._open().start_tls(upgrade.server_name, notice=bytes(data))
             upgrade.channel = self._channel
             return TOKEN_BYTES
         return self._wait(POLLOUT, timeout).put(data)

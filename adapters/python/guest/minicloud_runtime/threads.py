@@ -3,6 +3,7 @@
 An event loop pauses while such a function runs.
 """
 
+import _thread
 import asyncio
 import contextvars
 import sys
@@ -13,7 +14,7 @@ from collections.abc import Awaitable, Callable
 from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Any
 
-from . import lifecycle, polling, signals
+from . import lifecycle, output, polling, preloaded, signals, workers
 
 NO_THREADS = (
     "can't start new thread: WebAssembly has no threads; call the function directly, use asyncio.create_task,"
@@ -24,9 +25,28 @@ PAUSE_SECONDS_MAX = 1.0
 
 # The functions of thread pools that have begun, and have not returned.
 submitted: list[object] = []
+# The workers whose event loops wait for a function.
+paused: list[workers.Worker] = []
+# The places that have tried to start a thread.
+refused: set[str] = set()
+
+
+class Finished(Future[Any]):
+    """The future of a function that has already run. A timeout expires as if the function had begun only afterwards."""
+
+    ends_at = 0.0
+
+    def result(self, timeout: float | None = None) -> Any:
+        # Callers use the timeout 0 for a future that they know to be done.
+        if timeout and time.monotonic() + timeout < self.ends_at:
+            self.ends_at -= timeout
+            raise TimeoutError
+        return super().result()
 
 
 def install() -> None:
+    workers.install()
+    replace(_thread, start_new_thread=refuse_start, start_new=refuse_start)
     replace(ThreadPoolExecutor, submit=submit)
     replace(threading.Thread, start=refuse_start)
     replace(threading.Condition, wait=wait_for_notice)
@@ -52,19 +72,21 @@ def replace(owner: object, **attributes: object) -> None:
         setattr(owner, name, value)
 
 
-def call(function: Callable[..., Any], /, *arguments: Any, **options: Any) -> Any:
+def call(worker: workers.Worker, function: Callable[..., Any], /, *arguments: Any, **options: Any) -> Any:
     """Calls a function that expects a thread of its own, and therefore no running event loop."""
     loop = asyncio._get_running_loop()
     if loop is None:
-        return function(*arguments, **options)
+        return worker.run(function, *arguments, **options)
 
     swap_task = vars(asyncio.tasks)["_swap_current_task"]
     task = swap_task(loop, None)
     asyncio._set_running_loop(None)
+    paused.append(workers.current)
     started = time.monotonic()
     try:
-        return function(*arguments, **options)
+        return worker.run(function, *arguments, **options)
     finally:
+        paused.pop()
         asyncio._set_running_loop(loop)
         swap_task(loop, task)
         if time.monotonic() - started > PAUSE_SECONDS_MAX:
@@ -74,35 +96,66 @@ def call(function: Callable[..., Any], /, *arguments: Any, **options: Any) -> An
             )
 
 
+def call_alone(worker: workers.Worker, function: Callable[[], Any]) -> Any:
+    """Like `call`, but without the context variables of the caller."""
+    return contextvars.Context().run(call, worker, function)
+
+
 def complete(awaitable: Awaitable[Any], context: contextvars.Context) -> Any:
     """Runs asynchronous code for a function that `call` has started. The paused event loop cannot do that."""
 
     async def main() -> Any:
         return await awaitable
 
-    with asyncio.Runner(loop_factory=asyncio.SelectorEventLoop) as runner:
-        loop = runner.get_loop()
-        return loop.run_until_complete(loop.create_task(main(), context=context))
+    def run() -> Any:
+        with asyncio.Runner(loop_factory=asyncio.SelectorEventLoop) as runner:
+            loop = runner.get_loop()
+            return loop.run_until_complete(loop.create_task(main(), context=context))
+
+    # On Linux, it runs in the thread of the event loop, or in a new one if there is no loop.
+    return (paused[-1] if paused else workers.Worker("AsyncToSync")).run(run)
 
 
 def submit(executor: Any, function: Callable[..., Any], /, *arguments: Any, **options: Any) -> Future[Any]:
     if executor._shutdown:
         raise RuntimeError("cannot schedule new futures after shutdown")
 
-    future: Future[Any] = Future()
+    # A function that submits to its own pool needs another worker.
+    idle: list[tuple[workers.Worker, contextvars.Context]] = vars(executor).setdefault("_idle_workers", [])
+    future, started = Finished(), time.monotonic()
     submitted.append(function)
     try:
-        if not hasattr(executor, "_worker_context"):
-            executor._worker_context = executor._create_worker_context()
-            executor._worker_context.initialize()
-        future.set_result(contextvars.Context().run(call, function, *arguments, **options))
+        worker, context = idle.pop() if idle else new_worker(executor)
+        try:
+            future.set_result(context.run(call, worker, function, *arguments, **options))
+        finally:
+            idle.append((worker, context))
     except BaseException as error:  # noqa: BLE001 - the caller gets it from the future
         future.set_exception(error)
     submitted.pop()
+    future.ends_at = 2 * time.monotonic() - started
     return future
 
 
-def refuse_start(thread: threading.Thread) -> None:
+def new_worker(executor: Any) -> tuple[workers.Worker, contextvars.Context]:
+    worker, context = workers.Worker(f"{executor._thread_name_prefix}_{len(submitted) - 1}"), contextvars.Context()
+    context.run(call, worker, executor._create_worker_context().initialize)
+    return worker, context
+
+
+def refuse_start(*_: object) -> None:
+    """Also reports the place, because many packages catch the error and continue without their work."""
+    # A package that tries this during the preload must try again in the task.
+    preloaded.use("threads")
+
+    # That file is in the standard library, or wraps it, as in Sentry.
+    frame = sys._getframe(1)
+    while frame.f_back and frame.f_code.co_filename.endswith("/threading.py"):
+        frame = frame.f_back
+    place = f"{frame.f_code.co_filename}:{frame.f_lineno}"
+    if place not in refused and lifecycle.role:
+        refused.add(place)
+        output.stderr.write(f"minicloud: {place} cannot start a thread, so the work of that thread is not done\n")
     raise RuntimeError(NO_THREADS)
 
 

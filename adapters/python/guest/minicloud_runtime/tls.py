@@ -1,7 +1,7 @@
 """The module `ssl` for clients, on `wasi:tls`.
 
-The node does the handshake. It always checks the certificate and the name, against its own roots, and it reveals
-nothing about the session. Settings for trust, versions and ciphers are therefore accepted and have no effect.
+The node does the handshake. It always checks the certificate and the name, and it reveals nothing about the session.
+`tls_policy` has the settings that make a handshake stricter.
 
 `asyncio` and AnyIO expect an `SSLObject` to encrypt between two buffers, but `wasi:tls` works only on a connection.
 So the object writes a random token in place of its handshake. The socket that is asked to send the token starts TLS
@@ -11,10 +11,11 @@ that unless a socket has completed the handshake.
 
 import ipaddress
 import os
+from contextlib import AbstractContextManager
 from select import POLLOUT
-from typing import Any
+from typing import Any, Self
 
-from . import tcp, tls_constants, tls_errors
+from . import tcp, tls_constants, tls_errors, tls_policy
 from .tls_constants import Options, Protocol, Purpose, TLSVersion, VerifyFlags, VerifyMode
 from .tls_errors import SSLEOFError, SSLError, SSLWantReadError
 
@@ -30,18 +31,36 @@ class SSLContext:
     verify_flags = VerifyFlags.VERIFY_DEFAULT
     verify_mode = VerifyMode.CERT_REQUIRED
     check_hostname = True
-    hostname_checks_common_name = False
+    hostname_checks_common_name = True
     post_handshake_auth = False
     keylog_filename = None
+    _policy: tls_policy.Policy
+
+    def __new__(cls, *arguments: object, **options: object) -> Self:
+        # The constructor of a subclass need not call that of this class.
+        context = super().__new__(cls)
+        context._policy = tls_policy.Policy()
+        return context
 
     def __init__(self, protocol: int = Protocol.PROTOCOL_TLS_CLIENT) -> None:
         self.protocol = protocol
 
-    def _leave_to_node(self, *arguments: object, **options: object) -> None:
-        pass
+    def load_verify_locations(self, cafile: Any = None, capath: Any = None, cadata: Any = None) -> None:
+        self._policy.add(cafile, capath, cadata)
 
-    load_default_certs = load_verify_locations = set_default_verify_paths = _leave_to_node
-    set_alpn_protocols = set_ciphers = set_ecdh_curve = _leave_to_node
+    def load_default_certs(self, purpose: Purpose = Purpose.SERVER_AUTH) -> None:
+        self._policy.add_defaults()
+
+    set_default_verify_paths = load_default_certs
+
+    def set_ciphers(self, ciphers: str) -> None:
+        self._policy.set_ciphers(ciphers)
+
+    def set_ecdh_curve(self, name: str) -> None:
+        self._policy.unsupported["ecdh_curve"] = "the node chooses the curve"
+
+    def set_alpn_protocols(self, protocols: object) -> None:
+        """The node offers none, so `selected_alpn_protocol` returns None."""
 
     def load_cert_chain(self, *arguments: object, **options: object) -> None:
         raise SSLError(1, "client certificates are not supported: log in with a password or a token")
@@ -59,6 +78,7 @@ class SSLContext:
             raise NotImplementedError("only stream sockets are supported")
 
         name = server_name(server_side, server_hostname)
+        self._policy.check(self)
         secure: SSLSocket = SSLSocket(sock.family)
         secure.context, secure.server_hostname = self, name
         secure.adopt(sock)
@@ -76,6 +96,7 @@ class SSLContext:
         server_hostname: str | bytes | None = None,
         session: None = None,
     ) -> "SSLObject":
+        self._policy.check(self)
         secure = SSLObject(incoming, outgoing)
         secure.context, secure.server_hostname = self, server_name(server_side, server_hostname)
         return secure
@@ -89,6 +110,9 @@ class Session:
     server_side = False
     session = None
     session_reused = False
+
+    def _trusting(self) -> AbstractContextManager[None]:
+        return tls_policy.trusting(self.context._policy.own_authorities(self.context))
 
     def getpeercert(self, binary_form: bool = False) -> dict[str, Any] | None:
         """Returns the only fact that is known about the certificate: it is valid for the name of the server."""
@@ -117,7 +141,8 @@ class SSLSocket(Session, tcp.Socket):
 
     def start(self, *, should_wait: bool) -> None:
         try:
-            self._open().start_tls(self.server_hostname)
+            with self._trusting():
+                self._open().start_tls(self.server_hostname)
             if should_wait:
                 self.do_handshake()
         except OSError:
@@ -196,7 +221,7 @@ class SSLObject(Session):
         if self._is_secure:
             return
         if self._upgrade is None:
-            self._upgrade = tcp.upgrades[self._token] = tcp.Upgrade(self.server_hostname)
+            self._upgrade = tcp.upgrades[self._token] = tcp.Upgrade(self.server_hostname, self._trusting)
             self._outgoing.write(self._token)
 
         if self._incoming.eof:
@@ -234,8 +259,15 @@ class SSLObject(Session):
         """Does nothing: TLS ends when the socket is closed."""
 
 
-def create_default_context(purpose: Purpose = Purpose.SERVER_AUTH, **options: object) -> SSLContext:
-    return SSLContext()
+def create_default_context(
+    purpose: Purpose = Purpose.SERVER_AUTH, *, cafile: Any = None, capath: Any = None, cadata: Any = None, **_: object
+) -> SSLContext:
+    context = SSLContext()
+    if cafile or capath or cadata:
+        context.load_verify_locations(cafile or None, capath or None, cadata or None)
+    else:
+        context.load_default_certs()
+    return context
 
 
 _create_default_https_context = _create_stdlib_context = _create_unverified_context = create_default_context

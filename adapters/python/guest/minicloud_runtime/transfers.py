@@ -14,6 +14,8 @@ import sys
 from collections.abc import Callable
 from typing import Any
 
+from . import appending, file_requests
+
 # All limits of the node are multiples of this. Another count means the end of the file, which saves a call.
 PAGE_BYTES = 4096
 
@@ -27,24 +29,40 @@ def install() -> None:
     # `open` creates this class in C, so a subclass would not do. Its attributes cannot be set in the usual way.
     methods = gc.get_referents(vars(io.FileIO))[0]
     methods.update(write=write_file, read=read_file, readall=read_rest, readinto=read_file_into)
+    appending.install()
     sys._clear_internal_caches()
 
 
 def write(descriptor: int, data: Any, /) -> int:
-    return finish(system["write"](descriptor, data), data, lambda rest, _: system["write"](descriptor, rest))
+    count = put(descriptor, data, lambda rest, _: system["write"](descriptor, rest))
+    if position := appending.positions.get(descriptor):
+        position.note_write()
+    return count
 
 
 def pwrite(descriptor: int, data: Any, offset: int, /) -> int:
-    count = system["pwrite"](descriptor, data, offset)
-    return finish(count, data, lambda rest, done: system["pwrite"](descriptor, rest, offset + done))
+    return put(descriptor, data, lambda rest, done: system["pwrite"](descriptor, rest, offset + done))
 
 
 def write_file(file: io.FileIO, data: Any, /) -> int | None:
-    count = raw["write"](file, data)
-    return finish(count, data, lambda rest, _: raw["write"](file, rest)) if count else count
+    count = put(file.fileno(), data, lambda rest, _: raw["write"](file, rest))
+    if position := appending.position_of(file):
+        position.note_write()
+    return count
+
+
+def put(descriptor: int, data: Any, step: Callable[[Any, int], int]) -> int:
+    try:
+        count = step(data, 0)
+        return finish(count, data, step) if count else count
+    except OSError as error:
+        raise file_requests.explain(error, descriptor, memoryview(data).nbytes) from None
 
 
 def read(descriptor: int, size: int, /) -> bytes:
+    if position := appending.positions.get(descriptor):
+        return position.read(size)
+
     data = gather(descriptor, size, lambda left, _: system["read"](descriptor, left))
     if len(data) < size:
         forget_end(descriptor)
@@ -58,6 +76,8 @@ def pread(descriptor: int, size: int, offset: int, /) -> bytes:
 def read_file(file: io.FileIO, size: int | None = -1, /) -> bytes | None:
     if size is None or size < 0:
         return read_rest(file)
+    if file.readable() and (position := appending.position_of(file)):
+        return position.read(size)
 
     data = gather(file.fileno(), size, lambda left, _: raw["read"](file, left))
     if len(data or b"") < size:
@@ -66,16 +86,23 @@ def read_file(file: io.FileIO, size: int | None = -1, /) -> bytes | None:
 
 
 def read_rest(file: io.FileIO, /) -> bytes | None:
+    if file.readable() and (position := appending.position_of(file)):
+        return position.read(-1)
+
     data: bytes | None = raw["readall"](file)
     forget_end(file.fileno())
     return data
 
 
 def readinto(descriptor: int, buffer: Any, /) -> int:
+    if position := appending.positions.get(descriptor):
+        return position.read_into(buffer)
     return fill(descriptor, buffer, lambda rest, _: system["readinto"](descriptor, rest))
 
 
 def read_file_into(file: io.FileIO, buffer: Any, /) -> int | None:
+    if file.readable() and (position := appending.position_of(file)):
+        return position.read_into(buffer)
     return fill(file.fileno(), buffer, lambda rest, _: raw["readinto"](file, rest))
 
 

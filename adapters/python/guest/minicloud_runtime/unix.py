@@ -12,14 +12,14 @@ from importlib.machinery import ModuleSpec
 from types import FrameType, ModuleType
 from typing import Any, NoReturn
 
+from . import preloaded
+
 # The constants, with their values on Linux, and the functions. Each function raises `OSError`.
 CONSTANTS = {
-    "fcntl": "LOCK_SH=1 LOCK_EX=2 LOCK_NB=4 LOCK_UN=8 F_DUPFD=0 F_GETFD=1 F_SETFD=2 F_GETFL=3 F_SETFL=4 FD_CLOEXEC=1",
     "resource": "RLIMIT_CPU=0 RLIMIT_STACK=3 RLIMIT_CORE=4 RLIMIT_NOFILE=7 RLIMIT_AS=9 RLIM_INFINITY=-1 RUSAGE_SELF=0",
     "termios": "TCSANOW=0 TCSADRAIN=1 TCSAFLUSH=2 ECHO=8 ICANON=2 TIOCGWINSZ=21523",
 }
 FUNCTIONS = {
-    "fcntl": "fcntl flock ioctl lockf",
     "resource": "getpagesize getrlimit getrusage setrlimit",
     "termios": "tcdrain tcflush tcgetattr tcgetwinsize tcsetattr",
 }
@@ -49,7 +49,6 @@ class StandIns:
 
     def refusal(self, name: str) -> Callable[..., NoReturn]:
         def refuse(*arguments: object, **options: object) -> NoReturn:
-            # A caller can take the error for a lock that another process holds.
             self.note(f"the program has called {name}, which fails in WebAssembly")
             raise OSError(errno.ENOTSUP, f"Python for WebAssembly lacks {name}")
 
@@ -64,7 +63,8 @@ def is_required(frame: FrameType | None) -> bool:
     """Returns whether a statement `import` asks, and neither it nor the modules that led to it are inside `try`."""
     frames = []
     while frame := frame and frame.f_back:
-        if not frame.f_code.co_filename.startswith("<frozen"):
+        # During the preload, `preloaded` stands between the statement and the import system.
+        if not frame.f_code.co_filename.startswith("<frozen") and frame.f_globals is not vars(preloaded):
             frames.append(frame)
 
     if not frames or not is_importing(frames[0]):

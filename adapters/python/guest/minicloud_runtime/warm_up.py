@@ -105,6 +105,7 @@ def starlette() -> None:
 
 
 def sqlalchemy() -> None:
+    importlib.import_module("hrana.dialect")
     toolkit = importlib.import_module("sqlalchemy")
     orm = importlib.import_module("sqlalchemy.orm")
     engine = toolkit.create_engine("sqlite://")

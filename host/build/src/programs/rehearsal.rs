@@ -5,7 +5,7 @@
 use minicloud_shell::{Outcome, Package, Process, Program, Refusal, Shell, path};
 
 use super::sandbox::{Files, Programs, Sandbox};
-use super::servers;
+use super::servers::{self, Ports};
 use super::start::Start;
 use super::tree::{Entry, Tree};
 use crate::Findings;
@@ -20,6 +20,7 @@ pub struct Rehearsal<'a> {
     /// The last script that did not exist.
     missing: Option<String>,
     is_done: bool,
+    ports: Ports,
 }
 
 pub fn rehearse<'a>(
@@ -33,6 +34,10 @@ pub fn rehearse<'a>(
         started: Vec::new(),
         missing: None,
         is_done: false,
+        ports: match service.is_some_and(|it| !it.ports.is_empty()) {
+            true => Ports::Used,
+            false => Ports::Unused,
+        },
     };
     let start = &service.cloned().unwrap_or_default();
     let args = process.args(start.entrypoint.as_deref(), &start.args);
@@ -92,9 +97,7 @@ impl Programs for Rehearsal<'_> {
     }
 
     fn run(&mut self, program: Program, files: &mut Files) -> Outcome {
-        for obstacle in servers::obstacles(&program, &files.tree) {
-            self.findings.obstacle(obstacle);
-        }
+        servers::check(&program, &files.tree, self.ports, &mut self.findings);
         self.is_done |= program.is_last;
         self.started.push(program);
         Outcome::default()
@@ -134,20 +137,12 @@ mod tests {
         let (mut process, mut files, mut start) =
             (Process::default(), Files::default(), Start::default());
         process.command = command.split(' ').map(str::to_owned).collect();
-        process.programs.insert("gunicorn".to_owned());
         files.is_incomplete = is_incomplete;
         start.unseen = vec!["/volume".to_owned(), "/config.sh".to_owned()];
         rehearse(&process, files, Some(&start))
             .findings
             .obstacles
             .join("|")
-    }
-
-    #[test]
-    fn a_server_without_a_port_is_an_obstacle() {
-        assert!(obstacles("gunicorn -b unix:/a --bind=unix:/b app", true).contains("Unix socket"));
-        assert_eq!(obstacles("gunicorn -b unix:/a -b :80 app", true), "");
-        assert_eq!(obstacles("gunicorn app", true), "");
     }
 
     #[test]

@@ -103,8 +103,10 @@ impl Provider for Described {
             python::own_code::note(&files.tree),
             size::check_planned(&files.tree),
         );
-        let process = process(recipe, &report);
-        let tried = rehearse(&process, files.clone(), plan.options.start.as_ref());
+        let mut process = process(recipe, &report);
+        python::accept_skipped(&mut process, plan);
+        let mut tried = rehearse(&process, files.clone(), plan.options.start.as_ref());
+        (tried.findings).extend(&python::check_uv_run(&process, &recipe.installs, plan));
 
         report.add_to(&mut plan.findings);
         plan.findings.extend(&tried.findings);

@@ -5,15 +5,18 @@ pub mod own_code;
 use std::path::Path;
 
 use minicloud_core::image_sections::FILES_FOLDER;
+use minicloud_keys::{SKIP_VARIABLE, Table};
 use minicloud_shell::Process;
 
 use super::{Project, Provider, Tools};
 use crate::adapter::{self, Adapter, Library};
 use crate::cache::Work;
 use crate::dockerfile::Context;
+use crate::dockerfile::tools::Install;
 use crate::private::Private;
 use crate::programs::procfile::{self, Web};
-use crate::{Job, Output, Plan, programs};
+use crate::programs::start::{Clients, Start, clients};
+use crate::{Findings, Job, Output, Plan, programs};
 pub use interpreter::{Interpreter, Report, build_installs, check_installs};
 
 /// The program of the adapter that serves the application which the build has found.
@@ -107,6 +110,39 @@ impl Provider for Python {
     }
 }
 
+/// Lets the rehearsal see the obstacles that the user has accepted, as the task will.
+pub fn accept_skipped(process: &mut Process, plan: &Plan) {
+    let names = plan.options.skipped_keys();
+    (process.env).extend(names.map(|names| (SKIP_VARIABLE.to_owned(), names)));
+}
+
+/// `uv run` first installs the packages of its project, which a task cannot do.
+pub fn check_uv_run(process: &Process, installs: &[Install], plan: &Plan) -> Findings {
+    let (start, mut findings) = (
+        plan.options.start.clone().unwrap_or_default(),
+        Findings::default(),
+    );
+    let line = process
+        .args(start.entrypoint.as_deref(), &start.args)
+        .join(" ");
+    let is_synced = line.contains("--no-sync") || process.env.contains_key("UV_NO_SYNC");
+    let has_project = |it: &Install| {
+        it.tool == "uv"
+            || it
+                .args
+                .iter()
+                .any(|arg| arg == "." || arg.ends_with("pyproject.toml"))
+    };
+
+    if line.contains("uv run ") && !is_synced && !installs.iter().any(has_project) {
+        let remedy =
+            "it would install the packages of the project, so add 'RUN uv sync' to the Dockerfile";
+        let obstacle = Table::new("uv", "").refuse("run", "run", remedy);
+        findings.refuse("its command", &obstacle, &plan.options.skip);
+    }
+    findings
+}
+
 fn check(plan: &Plan, job: &Job) -> anyhow::Result<Report> {
     let (tools, work) = (ADAPTER.ensure_tools(job)?, Work::open(&plan.folder, job)?);
     interpreter::run(&["--check".as_ref()], &plan.options, &tools, &work, job)
@@ -118,6 +154,8 @@ fn process(plan: &mut Plan, report: &Report) -> anyhow::Result<Process> {
     (process.folder, process.programs) = (FILES_FOLDER.to_owned(), report.programs());
     process.command = vec![SERVE.to_owned()];
     process.programs.insert(SERVE.to_owned());
+
+    accept_skipped(&mut process, plan);
 
     let web = match (report.has_application, report.from_procfile) {
         (true, false) => Web::Ignored,

@@ -2,6 +2,7 @@
 //! fits the services to their images.
 mod env_files;
 mod images;
+mod queues;
 mod redis;
 mod report;
 mod switch;
@@ -134,6 +135,13 @@ impl<'a> Survey<'a> {
             }
             // In Swarm, each task is a new container.
             service.keeps_files = !is_single && project.flavour == Flavour::Compose;
+        }
+
+        for service in &project.services {
+            if let Some(plan) = self.plans.get(&service.key) {
+                let findings = self.findings.entry(service.key.clone()).or_default();
+                queues::examine(project, service, plan.skip(), findings);
+            }
         }
         Ok(())
     }

@@ -27,7 +27,7 @@ from contextlib import closing
 from unittest import mock
 
 from asgiref.sync import async_to_sync, sync_to_async
-from minicloud_runtime.adapted import limiters, locks, outdated, samples
+from minicloud_runtime.adapted import limiters, outdated, samples
 from minicloud_runtime.programs import installed
 
 
@@ -170,9 +170,9 @@ class System(unittest.TestCase):
             self.assertIs(asyncio.get_event_loop(), loop)
         asyncio.set_event_loop(None)
 
-    def test_only_an_import_without_a_test_finds_fcntl(self):
+    def test_only_an_import_without_a_test_finds_resource(self):
         with tempfile.TemporaryDirectory() as folder:
-            sources = {"blunt": "import fcntl", "inner": "import fcntl"}
+            sources = {"blunt": "import resource", "inner": "import resource"}
             sources["careful"] = "try:\n import inner\nexcept ImportError:\n inner = None"
             for name, source in sources.items():
                 with open(f"{folder}/{name}.py", "w") as file:
@@ -180,8 +180,8 @@ class System(unittest.TestCase):
             sys.path.append(folder)
             self.addCleanup(sys.path.remove, folder)
 
-            fcntl = importlib.import_module("blunt").fcntl
-            self.assertRaisesRegex(OSError, "lacks fcntl.flock", fcntl.flock, 1, fcntl.LOCK_EX)
+            resource = importlib.import_module("blunt").resource
+            self.assertRaisesRegex(OSError, "lacks resource.getrlimit", resource.getrlimit, resource.RLIMIT_CPU)
             self.assertIsNone(importlib.import_module("careful").inner)
 
     def test_a_connection_to_a_new_file_sees_the_tables_of_another_one(self):
@@ -190,12 +190,6 @@ class System(unittest.TestCase):
             with closing(sqlite3.connect(f"{folder}/a.db")) as second:
                 second.execute("CREATE TABLE t AS SELECT 7")
             self.assertEqual(first.execute("SELECT * FROM t").fetchall(), [(7,)])
-
-    def test_a_file_lock_excludes_others_until_it_is_closed(self):
-        with tempfile.TemporaryDirectory() as folder:
-            with closing(locks.exclusive(f"{folder}/lock", 0)):
-                self.assertIsNone(locks.exclusive(f"{folder}/lock", 0))
-            locks.exclusive(f"{folder}/lock", 0).close()
 
     def test_only_a_known_tool_can_be_started(self):
         self.assertRaisesRegex(OSError, "processes", os.system, "ls")

@@ -11,17 +11,18 @@ from types import ModuleType
 from typing import Any
 
 from .. import translations
-from . import concurrency, huey, limiters, locks, native, outdated, queues, samples, servers
+from . import concurrency, extended, huey, limiters, native, outdated, queues, samples, sentry, servers
 
 CHANGES: dict[str, Callable[[Any], None]] = {
     **concurrency.CHANGES,
+    **extended.CHANGES,
     **huey.CHANGES,
     **limiters.CHANGES,
-    **locks.CHANGES,
     **native.CHANGES,
     **outdated.CHANGES,
     **queues.CHANGES,
     **samples.CHANGES,
+    **sentry.CHANGES,
     **servers.CHANGES,
     "django.core.management.commands.compilemessages": translations.django,
 }
@@ -29,8 +30,9 @@ CHANGES: dict[str, Callable[[Any], None]] = {
 # other code tests for such a module by importing it.
 PLACEHOLDERS = {
     "PIL.PdfParser": ("mmap",),
-    "billiard.compat": ("_posixsubprocess", "fcntl"),
+    "billiard.compat": ("_posixsubprocess",),
     "billiard.util": ("ctypes",),
+    "prometheus_client.mmap_dict": ("mmap",),
     "rq.timeouts": ("ctypes",),
     "willow.plugins.wand": ("ctypes",),
 }
@@ -65,7 +67,8 @@ class Finder:
             finally:
                 for other in lacking:
                     del sys.modules[other]
-            if name in CHANGES:
+            # A module that has returned from the snapshot has its change already.
+            if name in CHANGES and sys.modules.get(name) is module:
                 CHANGES[name](module)
 
         loader.exec_module = execute_and_change

@@ -13,7 +13,7 @@ import weakref
 from collections.abc import Callable
 from typing import Any
 
-from .. import lifecycle, threads
+from .. import lifecycle, threads, workers
 
 # A request keeps the event loop for this long. The sooner it ends, the fewer connections are in use at a time.
 TURN_SECONDS = 0.01
@@ -27,8 +27,23 @@ caller: asyncio.Task[Any] | None = None
 holders: weakref.WeakKeyDictionary[Any, asyncio.Task[Any] | None] = weakref.WeakKeyDictionary()
 pools: weakref.WeakSet[Any] = weakref.WeakSet()
 
+# A task keeps its worker until it ends, so that no other request can change its thread-local values between two calls.
+shared_pool = workers.Pool("AnyIO worker thread")
+leased: dict[asyncio.Task[Any] | None, workers.Worker] = {}
+# The worker that waits in `async_to_sync`. asgiref sends thread-sensitive functions back to it.
+waiting: contextvars.ContextVar[workers.Worker | None] = contextvars.ContextVar("waiting", default=None)
 
-async def call(context: contextvars.Context, function: Callable[[], Any]) -> Any:
+
+def worker_of_task() -> workers.Worker:
+    task = asyncio.current_task()
+    if task not in leased:
+        leased[task] = shared_pool.take()
+        if task:
+            task.add_done_callback(lambda task: shared_pool.put_back(leased.pop(task)))
+    return leased[task]
+
+
+async def call(worker: workers.Worker, context: contextvars.Context, function: Callable[[], Any]) -> Any:
     global caller, turn_ends_at
     if time.monotonic() > turn_ends_at:
         await asyncio.sleep(0)
@@ -40,7 +55,7 @@ async def call(context: contextvars.Context, function: Callable[[], Any]) -> Any
 
     outer, caller = caller, task
     try:
-        return context.run(threads.call, function)
+        return context.run(threads.call, worker, function)
     finally:
         caller = outer
 
@@ -99,7 +114,7 @@ def anyio(module: Any) -> None:
     async def run_in_worker(function: Callable[..., Any], *arguments: Any, **options: Any) -> Any:
         await backend.checkpoint_if_cancelled()
         bound = functools.partial(function, *(arguments if backend is module else arguments[0]))
-        return await call(contextvars.copy_context(), bound)
+        return await call(worker_of_task(), contextvars.copy_context(), bound)
 
     backend.run_sync_in_worker_thread = run_in_worker if backend is module else staticmethod(run_in_worker)
 
@@ -114,12 +129,27 @@ def anyio_from_thread(module: Any) -> None:
 
 def asgiref(module: Any) -> None:
     """Django switches between synchronous and asynchronous code with these two classes."""
+    single = workers.Worker("SyncToAsync")
+    # Django gives each request such a context, and so a thread with its own connections.
+    sensitive = getattr(module.SyncToAsync, "thread_sensitive_context", None)
+    by_context: weakref.WeakKeyDictionary[Any, workers.Worker] = weakref.WeakKeyDictionary()
+
+    def worker_for(wrapper: Any) -> workers.Worker:
+        if not wrapper._thread_sensitive:
+            return worker_of_task()
+        if worker := waiting.get():
+            return worker
+
+        request = sensitive and sensitive.get(None)
+        if request and request not in by_context:
+            by_context[request] = workers.Worker("ThreadSensitiveContext")
+        return by_context[request] if request else single
 
     async def call_sync(wrapper: Any, *arguments: Any, **options: Any) -> Any:
         own = getattr(wrapper, "context", None)
         context = contextvars.copy_context() if own is None else own
         try:
-            return await call(context, functools.partial(wrapper.func, *arguments, **options))
+            return await call(worker_for(wrapper), context, functools.partial(wrapper.func, *arguments, **options))
         finally:
             if own is None:
                 module._restore_context(context)
@@ -132,9 +162,11 @@ def asgiref(module: Any) -> None:
             return await wrapper.awaitable(*arguments, **options)
 
         context = contextvars.copy_context()
+        token = context.run(waiting.set, workers.current)
         try:
             return threads.complete(main(), context)
         finally:
+            context.run(waiting.reset, token)
             module._restore_context(context)
 
     module.SyncToAsync.__call__, module.AsyncToSync.__call__ = call_sync, call_async

@@ -12,7 +12,8 @@ def django_settings(module: Any) -> None:
         @functools.wraps(method)
         def call(*arguments: Any, **options: Any) -> Any:
             if not lifecycle.role:
-                os.environ.pop(module.ENVIRONMENT_VARIABLE, None)
+                # The methods of `os.environ` would count as a use of the variable.
+                vars(os.environ)["_data"].pop(os.fsencode(module.ENVIRONMENT_VARIABLE), None)
                 raise module.ImproperlyConfigured("it needs the settings of the project")
             return method(*arguments, **options)
 

@@ -1,31 +1,36 @@
 """The servers that applications start themselves. Each function gets the module that it changes."""
 
 import functools
+import importlib
 import logging
 import sys
 from typing import Any
 
-from .. import lifecycle
-from ..programs import serving
+from .. import keys, library, lifecycle
+from ..programs import request_limits, serving
 
-LOCAL_HOSTS = ("127.0.0.1", "localhost", "::1")
-WAITRESS_PORT, WAITRESS_THREADS = 8080, 4
+WAITRESS_PORT = 8080
+UVICORN, WAITRESS, WERKZEUG = keys.Table("uvicorn"), keys.Table("waitress"), keys.Table("werkzeug")
 
 
 def werkzeug(module: Any) -> None:
-    """`flask run` and `app.run()` end here. Their threads share global variables, so there is one instance."""
+    """`flask run` and `app.run()` end here."""
 
     def run_simple(hostname: str, port: int, application: Any, *_: Any, **options: Any) -> None:
         if serving.is_loading:
             return
-        if options.get("ssl_context"):
-            raise SystemExit("the server cannot use a certificate: remove it, and let a route provide TLS")
+        note_host(hostname)
+        WERKZEUG.check(name for name, value in options.items() if value)
         if options.get("use_reloader"):
             lifecycle.note(serving.NO_RELOAD)
-        serving.note_unused("the server", [name for name in ("use_debugger", "static_files") if options.get(name)])
+        if files := options.get("static_files"):
+            middleware = importlib.import_module("werkzeug.middleware.shared_data")
+            application = middleware.SharedDataMiddleware(application, files)
 
-        port = serving.port_of(hostname if hostname.startswith("unix:") else f":{port}", 0)
-        serving.offer_wsgi("the development server", application, port, 1)
+        address = serving.address_of(hostname if hostname.startswith("unix:") else f":{port}", 0)
+        address = address._replace(is_local=serving.is_chosen_loopback(hostname)).unless_skipped("werkzeug", "hostname")
+        # With `processes`, each request would start from the memory of the one server process.
+        serving.offer_wsgi("the development server", application, address, serving.Options())
 
     module.run_simple = run_simple
 
@@ -46,7 +51,8 @@ def django(module: Any) -> None:
         command.inner_run(None, **options)
 
     def serve(address: str, port: int, handler: Any, **_: Any) -> None:
-        serving.offer_wsgi("runserver", handler, serving.port_of(f":{port}", 0), serving.UNLIMITED)
+        own = serving.Address(port, serving.is_chosen_loopback(address)).unless_skipped("runserver", "address")
+        serving.offer_wsgi("runserver", handler, own, serving.Options())
 
     module.Command.run, module.run = run, serve
 
@@ -55,22 +61,24 @@ def waitress(module: Any) -> None:
     def serve(application: Any, **options: Any) -> None:
         if serving.is_loading:
             return
-        if options.get("unix_socket") or options.get("sockets"):
-            raise SystemExit("waitress can listen only on a TCP port: set listen to *:8080")
+        WAITRESS.check(name for name, value in options.items() if value)
 
-        options.pop("host", None)
-        listen = options.pop("listen", None) or f":{options.pop('port', WAITRESS_PORT)}"
-        port = serving.port_of(listen.split()[0], WAITRESS_PORT)
-        # A script can keep state in global variables, as with `app.run()`.
-        is_program = sys.argv[0].endswith(("waitress-serve", "/waitress/__main__.py"))
-        instances = serving.count_of("threads", options.pop("threads", WAITRESS_THREADS)) if is_program else 1
-        application = serving.mounted(application, options.pop("url_prefix", ""))
-        if scheme := options.pop("url_scheme", None):
+        texts = options.get("listen", "").split() or [
+            f"[{options.get('host', '')}]:{options.get('port', WAITRESS_PORT)}"
+        ]
+        addresses = [serving.address_of(text, WAITRESS_PORT) for text in texts]
+        if len({address.port for address in addresses}) > 1:
+            WAITRESS.refuse("listen", f"listen = {' '.join(texts)}", "listen on one port")
+        address = min(addresses, key=lambda address: address.is_local).unless_skipped("waitress", "listen")
+
+        application = serving.mounted(application, options.get("url_prefix", ""))
+        if scheme := options.get("url_scheme"):
             application = functools.partial(with_scheme, application, scheme)
+        body_bytes = serving.number_of("max_request_body_size", options.get("max_request_body_size", 0))
+        application = request_limits.limited(application, request_limits.Limits(body_bytes=body_bytes))
 
         logging.basicConfig()
-        serving.note_unused("waitress", sorted(options))
-        serving.offer_wsgi("waitress", application, port, instances)
+        serving.offer_wsgi("waitress", application, address, serving.Options())
 
     module.serve = serve
 
@@ -88,11 +96,14 @@ def uvicorn_config(module: Any) -> None:
         lifecycle.expect_server()
         if options.get("reload"):
             lifecycle.note(serving.NO_RELOAD)
-        for name in ("uds", "fd", "ssl_certfile"):
-            if options.get(name):
-                raise SystemExit(f"uvicorn: {name} is not supported: use a TCP port, and let a route provide TLS")
+        # The descriptor 0 is a value too.
+        used = [name for name, value in options.items() if value is not None]
+        UVICORN.check(used)
+        note_host(options.get("host"))
 
-        options = {name: value for name, value in options.items() if not name.startswith("reload")}
+        entries = {name: UVICORN.find(name) for name in options}
+        kept = [name for name, entry in entries.items() if entry and entry.verdict != "refused"]
+        options = {name: options[name] for name in kept if not name.startswith("reload")}
         for name, native in (("loop", "uvloop"), ("http", "httptools")):
             if options.get(name) == native:
                 lifecycle.note(f"uvicorn runs without {native}, which is native code")
@@ -101,8 +112,10 @@ def uvicorn_config(module: Any) -> None:
 
         if config.workers > 1:
             lifecycle.note(f"uvicorn runs one worker instead of {config.workers}: add replicas to use more processors")
-            config.workers = 1
-        if config.host in LOCAL_HOSTS:
+            # Its supervisor would replace a worker that has reached this limit. Without one, the server would end.
+            config.workers, config.limit_max_requests = 1, None
+        address = serving.Address(config.port, serving.is_chosen_loopback(config.host))
+        if serving.is_loopback(config.host) and not address.unless_skipped("uvicorn", "host").is_local:
             lifecycle.note(f"uvicorn listens on all addresses of the task instead of {config.host}")
             config.host = "0.0.0.0"
 
@@ -129,9 +142,16 @@ def unless_loading(run: Any) -> Any:
     @functools.wraps(run)
     def run_unless_loading(*arguments: Any, **options: Any) -> None:
         if not serving.is_loading:
+            note_host(options.get("host", arguments[1] if len(arguments) > 1 else None))
             run(*arguments, **options)
 
     return run_unless_loading
+
+
+def note_host(host: object) -> None:
+    """Call this in the function that has received the host."""
+    if not sys._getframe(2).f_code.co_filename.startswith(library.ROOTS):
+        serving.named_hosts.append(host)
 
 
 CHANGES = {

@@ -4,7 +4,6 @@ import base64
 import logging
 import os
 import re
-import sys
 import time
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any
@@ -15,23 +14,12 @@ VARIABLES = {"h": "REMOTE_ADDR", "m": "REQUEST_METHOD", "U": "PATH_INFO", "q": "
 VARIABLES |= {"f": "HTTP_REFERER", "a": "HTTP_USER_AGENT"}
 
 
-def logged(application: Callable[..., Any], place: str, pattern: str) -> Callable[..., Any]:
+def logged(application: Callable[..., Any], pattern: str) -> Callable[..., Any]:
     log = logging.getLogger("gunicorn.access")
-    try:
-        log.addHandler(logging.StreamHandler(sys.stdout) if place == "-" else logging.FileHandler(place))
-    except OSError as error:
-        raise SystemExit(f"gunicorn: cannot write the access log {place}: {error.strerror}") from None
-    log.setLevel(logging.INFO)
-    log.propagate = False
 
     def call(environ: dict[str, Any], start_response: Any) -> Iterable[bytes]:
         entry = Entry(environ, start_response, lambda: log.info("%s", pattern % entry))
-        try:
-            entry.chunks = application(environ, entry.start)
-        except Exception:
-            entry.close()
-            raise
-        return entry
+        return entry.run(application)
 
     return call
 
@@ -45,6 +33,14 @@ class Entry:
         self.status, self.size = "500", 0
         self.headers: list[tuple[str, str]] = []
         self.chunks: Iterable[bytes] = ()
+
+    def run(self, application: Callable[..., Any]) -> Iterable[bytes]:
+        try:
+            self.chunks = application(self.environ, self.start)
+        except Exception:
+            self.close()
+            raise
+        return self
 
     def start(self, status: str, headers: list[tuple[str, str]], exc_info: Any = None) -> Callable[[bytes], None]:
         write = self.start_response(status, headers, exc_info)

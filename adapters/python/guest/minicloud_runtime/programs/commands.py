@@ -1,12 +1,11 @@
 """Chooses the program for a command line."""
 
-import importlib.util
 import os
 import re
 import sys
 from collections.abc import Callable
 
-from .. import lifecycle, signals
+from .. import lifecycle
 from . import gunicorn, installed, interpreter, serving, uvicorn, uwsgi
 
 # `builder/programs.py` lists the programs that need no package.
@@ -50,7 +49,7 @@ def run_python(command: interpreter.Command) -> None:
 
 
 def replacement_of(name: str) -> Callable[[list[str]], None] | None:
-    if name == "uvicorn" and importlib.util.find_spec("uvicorn") is None:
+    if name == "uvicorn" and not uvicorn.is_installed():
         return uvicorn.run_without_package
     return OWN.get(name)
 
@@ -69,8 +68,13 @@ def serve_detected() -> None:
     if found is None:
         raise SystemExit(installed.settings["problem"])
 
+    lifecycle.expect_server()
     os.chdir("/app")
     installed.prepend([os.path.normpath(f"/app/{folder}") for folder in found["folders"]])
-    signals.leave_stop_to_node()
-    application = serving.load(f"{found['module']}:{found['expression']}")
-    serving.offer(serving.server_for(application), DETECTED_PORT, serving.UNLIMITED)
+    application, address = serving.load(f"{found['module']}:{found['expression']}"), serving.Address(DETECTED_PORT)
+    if not serving.is_asgi(application):
+        serving.offer_wsgi("the application", application, address, serving.Options())
+    elif lifecycle.has_instances:
+        uvicorn.serve_simply(application, address, 1)
+    else:
+        uvicorn.serve(application, address, {})

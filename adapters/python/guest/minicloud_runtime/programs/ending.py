@@ -8,6 +8,7 @@ import sys
 import traceback
 
 from .. import advice, lifecycle, output, polling, sqlite
+from . import serving
 
 OWN_FILES = (os.path.dirname(os.path.dirname(__file__)), "<frozen importlib", "<frozen runpy")
 INTERRUPTED = 130
@@ -43,7 +44,13 @@ def report(error: BaseException) -> None:
     sys.stderr.write("".join(summary.format()))
 
 
-def finish() -> None:
+def finish(is_last: bool = True) -> None:
+    """Other instances of the same server continue unless `is_last`."""
+    for function in reversed(serving.at_end):
+        try:
+            function(is_last)
+        except BaseException as error:  # noqa: BLE001 - the files must still be written
+            status_of(error)
     atexit._run_exitfuncs()
     flush_files()
 

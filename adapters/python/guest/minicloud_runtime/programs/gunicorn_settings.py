@@ -8,30 +8,18 @@ import shlex
 import sys
 from typing import Any, NoReturn
 
-# The name of a setting, and its options unless the only one is that name with hyphens.
-VALUES = """
-    config:-c,--config workers:-w,--workers worker_class:-k,--worker-class threads worker_connections max_requests
-    max_requests_jitter timeout:-t,--timeout graceful_timeout keepalive:--keep-alive backlog chdir pythonpath
-    limit_request_line limit_request_fields limit_request_field_size:--limit-request-field_size reload_engine
-    pidfile:-p,--pid worker_tmp_dir user:-u,--user group:-g,--group umask:-m,--umask forwarded_allow_ips
-    accesslog:--access-logfile access_log_format:--access-logformat errorlog:--error-logfile,--log-file
-    loglevel:--log-level logger_class logconfig:--log-config logconfig_json:--log-config-json proc_name:-n,--name
-    syslog_addr:--log-syslog-to syslog_prefix:--log-syslog-prefix syslog_facility:--log-syslog-facility statsd_host
-    statsd_prefix dogstatsd_tags paste:--paste,--paster proxy_allow_ips:--proxy-allow-from keyfile certfile ca_certs
-    ssl_version cert_reqs ciphers forwarder_headers header_map control_socket
-"""
-LISTS = "bind:-b,--bind raw_env:-e,--env reload_extra_files:--reload-extra-file"
-FLAGS = """
-    reload preload_app:--preload check_config daemon:-D,--daemon capture_output reuse_port sendfile:--no-sendfile spew
-    syslog:--log-syslog enable_stdio_inheritance:-R,--enable-stdio-inheritance initgroups proxy_protocol
-    disable_redirect_access_to_syslog control_socket_disable:--no-control-socket version:-v,--version
-"""
-ONLY_IN_FILES = """
-    wsgi_app logconfig_dict secure_scheme_headers tmp_upload_dir default_proc_name on_starting on_reload when_ready
-    pre_fork post_fork post_worker_init worker_int worker_abort pre_exec pre_request post_request child_exit worker_exit
-    nworkers_changed on_exit ssl_context
-"""
-NAMES = {entry.partition(":")[0] for entry in f"{VALUES} {LISTS} {FLAGS} {ONLY_IN_FILES}".split()}
+from .. import keys
+
+TABLE = keys.Table("gunicorn")
+# Each has the name of a setting, which can end with its default, then its kind and its options.
+OPTIONS = [line.split() for line in keys.lines_of("gunicorn.options")]
+DEFAULTS = dict(words[0].partition("=")[::2] for words in OPTIONS)
+KINDS: dict[str, dict[str, Any]] = {
+    "value": {},
+    "list": {"action": "append"},
+    "flag": {"action": "store_true"},
+    "optional": {"nargs": "?", "const": True},
+}
 DEFAULT_FILE = "gunicorn.conf.py"
 
 
@@ -44,9 +32,9 @@ class Parser(argparse.ArgumentParser):
 def make_parser() -> Parser:
     parser = Parser("gunicorn", argument_default=argparse.SUPPRESS)
     parser.add_argument("application", nargs="*")
-    for entries, action in ((VALUES, "store"), (LISTS, "append"), (FLAGS, "store_true")):
-        for name, _, options in (entry.partition(":") for entry in entries.split()):
-            parser.add_argument(*(options or "--" + name.replace("_", "-")).split(","), dest=name, action=action)
+    for name, kind, *options in OPTIONS:
+        if options:
+            parser.add_argument(*options, dest=name.partition("=")[0], **KINDS[kind])
     return parser
 
 
@@ -74,6 +62,11 @@ def read(arguments: list[str]) -> dict[str, Any]:
     return settings
 
 
+def changed(settings: dict[str, Any]) -> list[str]:
+    """Returns the names of the settings that are switched on, and do not have their default."""
+    return [name for name, value in settings.items() if value and str(value) not in ("0", DEFAULTS[name])]
+
+
 def enter(start: str, folder: str) -> None:
     try:
         os.chdir(os.path.join(start, folder))
@@ -92,4 +85,4 @@ def of_file(location: str) -> dict[str, Any]:
         return {}
     else:
         raise SystemExit(f"gunicorn: no such configuration file: {path}")
-    return {name: value for name, value in variables.items() if name in NAMES and value is not None}
+    return {name: value for name, value in variables.items() if name in DEFAULTS and value is not None}

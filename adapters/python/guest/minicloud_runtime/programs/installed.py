@@ -10,7 +10,7 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
-from .. import imports
+from .. import imports, preloaded
 
 # The build writes this folder; see `builder/files.py`.
 SUPPORT = "/.image/.minicloud"
@@ -66,7 +66,8 @@ def shadowing(folder: str) -> list[str]:
     except OSError:
         return []
 
-    paths = {name: os.path.join(folder, name) for name in names if name in sys.modules and name != "__main__"}
+    loaded = [name for name in names if name in sys.modules or name in preloaded.hidden]
+    paths = {name: os.path.join(folder, name) for name in loaded if name != "__main__"}
     return [name for name, path in paths.items() if any(map(os.path.isfile, (f"{path}.py", f"{path}/__init__.py")))]
 
 

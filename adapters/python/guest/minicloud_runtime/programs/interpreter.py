@@ -90,11 +90,15 @@ def run(command: Command) -> None:
     elif command.kind == "-m":
         run_module(command.target)
     elif command.kind == "-c":
-        exec(compile(command.target, "<string>", "exec"), variables)  # noqa: S102
+        run_text(os.fsencode(command.target), "<string>", variables)
     elif sys.stdin.isatty():
         code.interact(f"Python {sys.version.split()[0]} on {sys.platform}", local=variables, exitmsg="")
     else:
-        exec(compile(sys.stdin.buffer.read(), "<stdin>", "exec"), variables)  # noqa: S102
+        run_text(sys.stdin.buffer.read(), "<stdin>", variables)
+
+
+def run_text(source: bytes, name: str, variables: dict[str, Any]) -> None:
+    exec(imports.Loader("__main__", name).source_to_code(source, name), variables)  # noqa: S102
 
 
 def run_file(path: str, variables: dict[str, Any]) -> None:

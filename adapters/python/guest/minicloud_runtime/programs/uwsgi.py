@@ -9,49 +9,40 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from .. import imports, signals
-from . import installed, serving, uwsgi_settings
+from . import installed, request_limits, serving, uwsgi_settings
+from .uwsgi_settings import TABLE
 
-# Without these, the application would lack a function or a protection. The names are prefixes.
-REFUSED = {
-    ("attach-daemon", "smart-attach", "cron", "unique-cron", "mule", "spooler"): "run that work as a service or a job",
-    ("exec-", "hook-"): "put that command before uwsgi in the command of the service",
-    ("route", "mount", "error-route", "response-route"): "do that in the application or in a route",
-    ("https", "ssl-"): "let a route provide TLS",
-    ("emperor", "daemonize"): "run each application as a service of its own",
-}
-# These describe what the adapter does anyway.
-IMPLIED = {"ini", "master", "die-on-term", "need-app", "lazy-apps", "single-interpreter", "plugin", "plugins", "strict"}
 HTTP_KEYS = ("http", "http-socket", "http11-socket")
 CHUNK_BYTES = 64 * 1024
 
 
 def run(arguments: list[str]) -> None:
     settings = uwsgi_settings.read(arguments)
+    TABLE.check(uwsgi_settings.switched_on(settings))
     headers = uwsgi_settings.take_headers(settings)
-    for prefixes, remedy in REFUSED.items():
-        if names := [name for name in settings if name.startswith(prefixes)]:
-            raise SystemExit(f"uwsgi: the setting {names[0]} is not supported: {remedy}")
+    for rule in settings.get("route", []):
+        TABLE.refuse("route", f"route = {rule}", "do that in the application or in a route")
 
     def take(name: str, default: str = "") -> str:
-        return settings.pop(name, [default])[-1]
+        return settings.get(name, [default])[-1]
 
-    addresses = [address for key in HTTP_KEYS for address in settings.pop(key, [])]
-    addresses += settings.pop("socket", []) if take("protocol") == "http" else []
-    if not addresses:
-        raise SystemExit("uwsgi: the uwsgi protocol is not supported: set http = :8000, and use a route as the proxy")
-    port = serving.port_of(addresses[0] if ":" in addresses[0] else f":{addresses[0]}", 0)
-    instances = serving.count_of("processes", take("processes", "1")) * serving.count_of(
-        "threads", take("threads", "1")
-    )
+    address = address_of(settings)
+    timeout = serving.number_of("harakiri", take("harakiri")) if "harakiri" in settings else None
+    requests = serving.number_of("max-requests", take("max-requests", "0"))
+    options = serving.Options(serving.count_of("processes", take("processes", "1")), timeout, requests)
+    limits = request_limits.Limits(body_bytes=uwsgi_settings.size_of(take("limit-post", "0")))
 
     folder = take("chdir", ".")
     if not os.path.isdir(folder):
         raise SystemExit(f"uwsgi: no such folder: {folder}")
     os.chdir(folder)
+    if mask := take("umask"):
+        os.umask(serving.mask_of(f"0{mask}"))
     os.environ.update(entry.partition("=")[::2] for entry in settings.pop("env", []))
     installed.prepend([os.path.abspath(folder) for folder in (*settings.pop("pythonpath", []), ".")])
     signals.leave_stop_to_node()
 
+    master = serving.Master()
     module = load_file(path) if (path := take("wsgi-file")) else take("module")
     if not module:
         raise SystemExit("uwsgi: no application is named: set module or wsgi-file")
@@ -59,9 +50,28 @@ def run(arguments: list[str]) -> None:
     maps = [("/", folder) for folder in settings.pop("check-static", [])]
     maps += [entry.partition("=")[::2] for entry in settings.pop("static-map", [])]
 
-    serving.note_unused("uwsgi", sorted(set(settings) - IMPLIED))
-    application = with_files(application, maps) if maps else application
-    serving.offer_wsgi("uwsgi", with_headers(application, headers) if headers else application, port, instances)
+    if master.has_drawn() and not {"lazy", "lazy-apps"} & set(uwsgi_settings.switched_on(settings)):
+        options = options.for_one_process()
+    application = request_limits.limited(with_files(application, maps) if maps else application, limits)
+    serving.offer_wsgi("uwsgi", with_headers(application, headers) if headers else application, address, options)
+
+
+def address_of(settings: uwsgi_settings.Settings) -> serving.Address:
+    texts = [text for key in HTTP_KEYS for text in settings.get(key, [])]
+    sockets = settings.get("socket", [])
+    if settings.get("protocol", [""])[-1] == "http":
+        texts, sockets = texts + sockets, []
+    if not texts:
+        raise SystemExit("uwsgi: the uwsgi protocol is not supported: set http = :8000, and use a route as the proxy")
+
+    # Other sockets only connect the processes of uWSGI.
+    for text in sockets:
+        if ":" in text and not serving.is_loopback(text.rpartition(":")[0]):
+            TABLE.refuse("socket", f"socket = {text}", "use HTTP, with a route as the proxy")
+    addresses = [serving.address_of(text if ":" in text else f":{text}", 0) for text in texts]
+    if len({address.port for address in addresses}) > 1:
+        TABLE.refuse("http", f"http = {', '.join(texts)}", "listen on one port")
+    return min(addresses, key=lambda address: address.is_local).unless_skipped("uwsgi", "http")
 
 
 def load_file(path: str) -> str:

@@ -4,15 +4,22 @@ import os
 import re
 from typing import NamedTuple
 
+from .. import keys
+
+TABLE = keys.Table("uwsgi")
 Settings = dict[str, list[str]]
 
 ALIASES = {"w": "module", "wsgi": "module", "file": "wsgi-file", "p": "processes", "workers": "processes"}
 ALIASES |= {"s": "socket", "M": "master", "H": "home", "pp": "pythonpath", "python-path": "pythonpath"}
+ALIASES |= {"t": "harakiri", "R": "max-requests"}
+OFF = ("false", "off", "no", "n", "0")
 # No value follows these on a command line.
 FLAGS = {"master", "enable-threads", "die-on-term", "vacuum", "lazy-apps", "need-app", "single-interpreter", "strict"}
 FILES_MAX = 16
 # A variable in the value, which starts with `$`, is not supported.
 HEADER_RULE = re.compile(r"(\S*)\s+add-?header:([\w-]+):\s*([^$]*)")
+
+placeholders: set[str] = set()
 
 
 class Header(NamedTuple):
@@ -35,9 +42,23 @@ def read(arguments: list[str]) -> Settings:
             name, value = "ini", word
         elif not equals:
             has_value = ALIASES.get(name, name) not in FLAGS and words and not words[0].startswith("-")
+            has_value = has_value and (name == "ini" or not words[0].endswith(".ini"))
             value = words.pop(0) if has_value else "true"
         add(settings, name, value)
-    return settings
+
+    # A file can define a name of its own, only to use its value elsewhere.
+    return {name: values for name, values in settings.items() if name not in placeholders or TABLE.find(name)}
+
+
+def switched_on(settings: Settings) -> list[str]:
+    return [name for name, values in settings.items() if any(value.lower() not in OFF for value in values)]
+
+
+def size_of(text: str) -> int:
+    match = re.fullmatch(r"(?i)([0-9]+)([kmg]?)", text)
+    if not match:
+        raise SystemExit(f"uwsgi: invalid size '{text}': use a number of bytes")
+    return int(match[1]) << 10 * " kmg".index(match[2].lower() or " ")
 
 
 def take_headers(settings: Settings) -> list[Header]:
@@ -97,6 +118,7 @@ def expand(value: str, settings: Settings, path: str) -> str:
         if match[1]:
             return os.environ.get(match[1], "")
         if match[2]:
+            placeholders.add(match[2])
             return settings.get(match[2], [match[0]])[-1]
         return {"%d": os.path.dirname(os.path.abspath(path)) + "/", "%v": os.getcwd(), "%k": "1"}[match[0]]
 

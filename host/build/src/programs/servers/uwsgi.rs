@@ -1,32 +1,13 @@
-//! Finds the settings of uWSGI that a task would refuse, for `rehearsal`.
-//!
-//! The adapter for Python reads the same sources when the task starts, and has the last word.
-use minicloud_shell::{Program, path};
+//! The settings of uWSGI: its variables, its command line and its ini files.
+use minicloud_keys::{Table, Verdict};
+use minicloud_shell::Program;
 
-use crate::programs::tree::Tree;
+use super::{COMMAND, Check, is_loopback, table_file};
 
-/// The prefixes of the names, with the remedy.
-const REFUSED: [(&str, &str); 5] = [
-    (
-        "attach-daemon smart-attach cron unique-cron mule spooler",
-        "run that work as a service or a job",
-    ),
-    (
-        "exec- hook-",
-        "put that command before uwsgi in the command of the service",
-    ),
-    (
-        "route mount error-route response-route",
-        "do that in the application or in a route",
-    ),
-    ("https ssl-", "let a route provide TLS"),
-    (
-        "emperor daemonize",
-        "run each application as a service of its own",
-    ),
-];
-/// With one of these, the server speaks HTTP.
-const HTTP: [&str; 4] = ["http", "http-socket", "http11-socket", "protocol"];
+const TABLE: Table = Table::new("uwsgi", table_file!("uwsgi.keys"));
+const HTTP: [&str; 3] = ["http", "http-socket", "http11-socket"];
+/// These values switch an option off.
+const OFF: [&str; 5] = ["false", "off", "no", "n", "0"];
 /// A file can include itself.
 const FILES_MAX: usize = 16;
 
@@ -37,40 +18,74 @@ struct Setting {
     origin: String,
 }
 
-/// Returns one line for each setting.
-pub fn obstacles(program: &Program, tree: &Tree) -> Vec<String> {
-    let (settings, is_complete) = read(program, tree);
-    let mut found = Vec::new();
-    for setting in &settings {
-        if let Some(remedy) = remedy_for(setting) {
-            let (origin, name, value) = (&setting.origin, &setting.name, &setting.value);
-            found.push(format!(
-                "{origin}: '{name} = {value:.80}' of uWSGI is not supported: remove it, and {remedy}"
-            ));
+pub fn check(check: &mut Check<'_>) {
+    let (settings, is_complete) = read(check);
+    for Setting {
+        name,
+        value,
+        origin,
+    } in &settings
+    {
+        // A file can define a name of its own, only to use its value elsewhere.
+        let is_used = settings
+            .iter()
+            .any(|it| it.value.contains(&format!("%({name})")));
+        let is_placeholder = is_used && TABLE.verdict(name) == Verdict::Unknown;
+
+        if name == "route" && !adds_header(value) {
+            let remedy = "do that in the application or in a route";
+            check.refuse(
+                origin,
+                &TABLE.refuse(name, &format!("{name} = {value}"), remedy),
+            );
+        } else if !is_placeholder && !OFF.contains(&value.to_lowercase().as_str()) {
+            check.key(TABLE, origin, name);
         }
     }
-
-    let has_http = settings.iter().any(|it| HTTP.contains(&it.name.as_str()));
-    let socket = settings.iter().find(|it| it.name == "socket");
-    if let Some(Setting { origin, .. }) = socket.filter(|_| is_complete && !has_http) {
-        found.push(format!(
-            "{origin}: the uwsgi protocol is not supported: set http = :8000, and use a route as the proxy"
-        ));
+    if is_complete {
+        check_addresses(&settings, check);
     }
-    found
 }
 
-fn remedy_for(Setting { name, value, .. }: &Setting) -> Option<&'static str> {
-    if name == "route" && (value.contains("addheader:") || value.contains("add-header:")) {
-        return None;
-    }
-    let is_listed = |prefixes: &str| prefixes.split(' ').any(|it| name.starts_with(it));
-    let entry = REFUSED.iter().find(|(prefixes, _)| is_listed(prefixes));
-    entry.map(|(_, remedy)| *remedy)
+fn adds_header(rule: &str) -> bool {
+    let action = rule.split_once(' ').map_or("", |it| it.1.trim_start());
+    (action.starts_with("addheader:") || action.starts_with("add-header:")) && !action.contains('$')
 }
 
-/// Also returns whether all files were there. A secret or a program can supply one later.
-fn read(program: &Program, tree: &Tree) -> (Vec<Setting>, bool) {
+fn check_addresses(settings: &[Setting], check: &mut Check<'_>) {
+    let has_http_sockets = settings
+        .iter()
+        .any(|it| it.name == "protocol" && it.value == "http");
+    let is_socket = |it: &&Setting| matches!(it.name.as_str(), "s" | "socket");
+    let is_http =
+        |it: &&Setting| HTTP.contains(&it.name.as_str()) || has_http_sockets && is_socket(it);
+    let mut others = settings.iter().filter(|it| is_socket(it) && !is_http(it));
+
+    let http = Vec::from_iter(settings.iter().filter(is_http));
+    let Some(first) = http.first() else {
+        if let Some(Setting { origin, .. }) = others.next() {
+            check.findings.obstacle(format!(
+                "{origin}: the uwsgi protocol is not supported: set http = :8000, and use a route as the proxy"
+            ));
+        }
+        return;
+    };
+
+    let addresses = Vec::from_iter(http.iter().map(|it| it.value.as_str()));
+    check.addresses(TABLE, &first.origin, "http", &addresses);
+    // Other sockets only connect the processes of uWSGI.
+    for socket in others.filter(|it| it.value.contains(':') && !is_loopback(&it.value)) {
+        let (written, remedy) = (
+            format!("socket = {}", socket.value),
+            "use HTTP, with a route as the proxy",
+        );
+        check.refuse(&socket.origin, &TABLE.refuse("socket", &written, remedy));
+    }
+}
+
+/// Also returns whether all files were there.
+fn read(check: &mut Check<'_>) -> (Vec<Setting>, bool) {
+    let program = check.program;
     let mut settings = Vec::new();
     for (variable, value) in &program.env {
         if let Some(name) = variable.strip_prefix("UWSGI_") {
@@ -79,7 +94,7 @@ fn read(program: &Program, tree: &Tree) -> (Vec<Setting>, bool) {
         }
     }
 
-    let mut words = program.args.iter().skip(1).peekable();
+    let mut words = check.args.iter().peekable();
     while let Some(word) = words.next() {
         let option = word.trim_start_matches('-');
         let (name, value) = match option.split_once('=') {
@@ -91,7 +106,7 @@ fn read(program: &Program, tree: &Tree) -> (Vec<Setting>, bool) {
                 (option, value.map_or("true", String::as_str))
             }
         };
-        settings.push(Setting::new(name, value, "its command"));
+        settings.push(Setting::new(name, value, COMMAND));
     }
 
     for count in 0..FILES_MAX {
@@ -99,8 +114,7 @@ fn read(program: &Program, tree: &Tree) -> (Vec<Setting>, bool) {
             return (settings, true);
         };
         let (file, section) = ini.value.split_once(':').unwrap_or((&ini.value, "uwsgi"));
-        let file = path::resolve(&program.folder, file);
-        let Some(text) = tree.text(&file) else {
+        let Some((file, text)) = check.read(&program.folder, file) else {
             break;
         };
         settings.extend(in_file(&file, &text, section, program));
@@ -145,41 +159,5 @@ impl Setting {
             value: value.to_owned(),
             origin: origin.to_owned(),
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use minicloud_shell::Process;
-
-    use crate::programs::rehearsal::rehearse;
-    use crate::programs::sandbox::Files;
-    use crate::programs::tree::Entry;
-
-    fn found(command: &str, ini: &str) -> Vec<String> {
-        let (mut files, mut process) = (Files::default(), Process::default());
-        let entry = Entry::Memory(ini.as_bytes().into());
-        files.tree.insert("/app/a.ini", entry).unwrap();
-        process.command = command.split(' ').map(str::to_owned).collect();
-        process.env.insert("SET".to_owned(), "1".to_owned());
-        process.programs.insert("uwsgi".to_owned());
-        process.folder = "/app".to_owned();
-        rehearse(&process, files, None).findings.obstacles
-    }
-
-    #[test]
-    fn each_active_hook_and_daemon_is_an_obstacle() {
-        let ini = "[uwsgi]\nhttp = :80\nhook-pre-app = exec:migrate\n; mule\nroute = ^/ addheader:A: b\n\
-                   if-env = UNSET\ncron = a\nendif =\nif-env = SET\nattach-daemon = b\nendif =\n[other]\nmule";
-        let lines = found("uwsgi --master a.ini --mule", ini);
-        let origins = Vec::from_iter(lines.iter().map(|it| it.split_once(": ").unwrap().0));
-        assert_eq!(origins, ["its command", "/app/a.ini:3", "/app/a.ini:10"]);
-    }
-
-    #[test]
-    fn the_protocol_is_an_obstacle_only_if_all_settings_are_known() {
-        assert!(found("uwsgi --ini a.ini", "[uwsgi]\nsocket = :80")[0].contains("protocol"));
-        assert!(found("uwsgi a.ini", "[uwsgi]\nsocket = :80\nini = later.ini").is_empty());
-        assert!(found("uwsgi a.ini", "[uwsgi]\nini = a.ini").is_empty());
     }
 }

@@ -1,19 +1,14 @@
-"""Changes to packages that assume OpenSSL, or start slowly. They apply after the preload.
-
-Each function is named after its package. `adapted` has the changes for threads, processes and servers.
-"""
+"""Changes to packages that assume OpenSSL, start slowly, or get a driver. Each function gets the module that it changes."""
 
 import functools
-import importlib
 from collections.abc import Callable
 from typing import Any
 
-from . import threads
+from .. import threads
 
 
-def scramp() -> None:
+def scramp(module: Any) -> None:
     """pg8000 binds its login to the certificate of the server, which `wasi:tls` does not reveal."""
-    module = importlib.import_module("scramp")
     initialize = module.ScramClient.__init__
 
     def without_binding(
@@ -25,14 +20,13 @@ def scramp() -> None:
     threads.replace(module, make_channel_binding=lambda name, connection: None)
 
 
-def sqlalchemy() -> None:
-    importlib.import_module("hrana.dialect")
-    importlib.import_module("sqlalchemy.dialects").registry.register("sqlite.hrana", "hrana.dialect", "HranaDialect")
+def sqlalchemy(module: Any) -> None:
+    module.registry.register("sqlite.hrana", "hrana.dialect", "HranaDialect")
 
 
-def werkzeug() -> None:
+def werkzeug(module: Any) -> None:
     """Each route compiles two functions for `url_for`, in each new instance. Most are never called."""
-    rule = importlib.import_module("werkzeug.routing").Rule
+    rule = module.Rule
     original = getattr(rule, "_compile_builder", None)
     if original is None:
         return
@@ -44,4 +38,4 @@ def werkzeug() -> None:
     threads.replace(rule, _compile_builder=compile_later)
 
 
-PATCHES = [scramp, sqlalchemy, werkzeug]
+CHANGES = {"scramp": scramp, "sqlalchemy.dialects": sqlalchemy, "werkzeug.routing": werkzeug}
