@@ -34,7 +34,7 @@ pub fn rehearse<'a>(
         started: Vec::new(),
         missing: None,
         is_done: false,
-        ports: match service.is_some_and(|it| !it.ports.is_empty()) {
+        ports: match service.is_some_and(|it| it.has_clients) {
             true => Ports::Used,
             false => Ports::Unused,
         },

@@ -18,6 +18,8 @@ pub struct Start {
     pub unseen: Vec<String>,
     /// Replaces the `USER` of the image.
     pub user: Option<String>,
+    /// Whether the service publishes, routes or checks a port.
+    pub has_clients: bool,
     /// Whether the service belongs to a stack, in which Docker gives each task new anonymous volumes.
     pub is_in_stack: bool,
 }

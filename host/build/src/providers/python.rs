@@ -15,7 +15,6 @@ use crate::dockerfile::Context;
 use crate::dockerfile::tools::Install;
 use crate::private::Private;
 use crate::programs::procfile::{self, Web};
-use crate::programs::start::{Clients, Start, clients};
 use crate::{Findings, Job, Output, Plan, programs};
 pub use interpreter::{Interpreter, Report, build_installs, check_installs};
 

@@ -188,6 +188,8 @@ pub fn options(loaded: &Loaded, service: &Service, source: &Build) -> anyhow::Re
 
     let model = &loaded.compose.services[&service.key].value;
     start.user = model.user.clone().filter(|user| !user.is_empty());
+    start.has_clients =
+        !service.ports.is_empty() || !service.routes.is_empty() || service.health.is_some();
     start.is_in_stack = service.labels.contains_key("com.docker.stack.namespace");
 
     let mut options = Options::default();
