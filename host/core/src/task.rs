@@ -167,6 +167,9 @@ pub struct TaskUsage {
     /// The number of instances of a WASI 0.3 HTTP component at the moment. 0 for other components.
     #[serde(default)]
     pub instances: u32,
+    /// For how long the task has held a lock of SQLite that others have asked for, in microseconds.
+    #[serde(default)]
+    pub blocking_us: u64,
 }
 
 /// A folder or single file of the host that the task sees at the path `guest`.

@@ -1,7 +1,7 @@
 //! The handle of a running task, with which the node waits for it, stops it and reads its usage.
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use minicloud_core::spec::Instances;
@@ -12,6 +12,7 @@ use tokio::task::AbortHandle;
 
 use crate::cpu::meter::CpuMeter;
 use crate::cpu::profiler::Profiler;
+use crate::guest::capability::files::TaskLocks;
 use crate::guest::capability::task::Lifecycle;
 use crate::guest::component::WasiVersion;
 use crate::http::admission::Admission;
@@ -30,6 +31,8 @@ pub struct Task {
     pub(crate) lifecycle: Arc<Lifecycle>,
     pub(crate) instantiation: Arc<OnceLock<Duration>>,
     pub(crate) instances: Arc<AtomicU32>,
+    /// The task ends only when nothing owns its locks.
+    pub(crate) locks: Weak<TaskLocks>,
     pub(crate) route_links: RouteLinks,
     /// Empty for a command, and until a program of the task serves requests.
     pub(crate) gate: Arc<OnceLock<Gate>>,
@@ -130,6 +133,10 @@ impl Task {
             cpu_us: micros(self.cpu.used()),
             uptime_us: micros(self.cpu.uptime()),
             instances: self.instances.load(Ordering::Relaxed),
+            blocking_us: self
+                .locks
+                .upgrade()
+                .map_or(0, |locks| micros(locks.blocking())),
             ..TaskUsage::default()
         };
 

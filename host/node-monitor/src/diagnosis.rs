@@ -7,6 +7,7 @@ mod backup;
 mod calls;
 pub(crate) mod copies;
 mod deployment;
+mod locks;
 mod lost_data;
 mod node;
 mod ports;
@@ -72,6 +73,7 @@ pub(crate) enum Kind {
     BackupFailing,
     CertificatePending,
     DrainBlocked,
+    Lock,
     Errors,
     Bottleneck,
     Memory,

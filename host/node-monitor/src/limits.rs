@@ -56,6 +56,8 @@ pub const FORECAST_NODES_MAX: usize = 100;
 
 /// A task that takes longer than this to start is a problem.
 pub const START_PATIENCE: Duration = Duration::from_secs(60);
+/// `why` names a task that has held a lock of SQLite for this long while others asked for it. Python waits as long by default.
+pub const LOCK_PATIENCE: Duration = Duration::from_secs(5);
 /// A slot keeps crashing if two of its tasks have ended by themselves within this time.
 pub const CRASH_WINDOW: Duration = Duration::from_secs(5 * 60);
 /// It has recovered when its task has run for this long.

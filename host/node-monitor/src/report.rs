@@ -3,13 +3,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 
 use minicloud_client::types::{BackupProgress, NodeUsage};
-use minicloud_core::id::{ServiceId, VolumeId};
+use minicloud_core::id::{ServiceId, TaskId, VolumeId};
 use minicloud_core::task::TaskUsage;
 use minicloud_core::time::Timestamp;
 use minicloud_net::monitor::{Counts, Flow, Refused};
 use serde::{Deserialize, Serialize};
 
-use crate::limits::{LISTENERS_REPORTED_MAX, START_PATIENCE};
+use crate::limits::{LISTENERS_REPORTED_MAX, LOCK_PATIENCE, START_PATIENCE};
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
@@ -84,6 +84,9 @@ pub struct ServiceReport {
     /// Where the tasks accept TCP connections. `None` if that is not known yet, or if there are too many places.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub listening: Option<BTreeSet<SocketAddr>>,
+    /// The microseconds and the task of the oldest lock that keeps others waiting.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub blocking: Option<(u64, TaskId)>,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -117,6 +120,12 @@ impl ServiceReport {
         self.memory_bytes += now.memory_bytes;
         self.task_memory_bytes_max = self.task_memory_bytes_max.max(now.memory_bytes);
         self.queued += u64::from(now.queued);
+    }
+
+    pub fn add_lock(&mut self, task: TaskId, usage: &TaskUsage) {
+        if u128::from(usage.blocking_us) >= LOCK_PATIENCE.as_micros() {
+            self.blocking = self.blocking.max(Some((usage.blocking_us, task)));
+        }
     }
 
     /// Adds the addresses at which a task listens. A young task without any may still be loading its data.

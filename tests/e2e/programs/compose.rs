@@ -302,6 +302,36 @@ time.sleep(int(sys.argv[2]))";
 }
 
 #[test]
+fn why_names_the_task_that_keeps_others_from_a_database() {
+    let cluster = cluster();
+    let node = &cluster.nodes[0];
+    let shared = "--share-volumes --mount type=volume,source=data,target=/data app sh -c";
+    let hold = quote("mkdir /data/db.lock && sleep 600");
+    node.ok(&format!(
+        "service create -d --name export --mode replicated-job {shared} {hold}"
+    ));
+    let ask =
+        quote("while ! test -d /data/db.lock; do sleep 0.1; done; mkdir /data/db.lock; serve 3000");
+    node.ok(&format!("service create --name web {shared} {ask}"));
+
+    for name in ["", "web"] {
+        says(
+            node,
+            name,
+            &[
+                "Task export.",
+                "lock of a SQLite database",
+                "service rm export",
+            ],
+        );
+    }
+    node.ok("service rm export");
+    wait_until("the lock is forgotten", || {
+        !node.ok("why web").contains("lock")
+    });
+}
+
+#[test]
 fn another_entrypoint_does_not_get_the_command_of_the_service() {
     let cluster = cluster();
     let compose = compose(

@@ -33,6 +33,7 @@ impl Situation {
             self.of_last_run(service),
             self.of_update(service),
             self.of_ports(service),
+            self.of_lock(service),
             self.of_errors(service),
             self.of_saturation(service),
             self.of_memory(service),
@@ -86,6 +87,7 @@ impl Situation {
                 .flat_map(|host| self.refusals_of_host(host)),
         );
 
+        findings.extend(self.of_locks_beside(service));
         let path = self.follow_calls(service);
         sentences.extend(path.sentences);
         for cause in path.findings {

@@ -116,6 +116,7 @@ impl Reporter {
             let before = totals.tasks.get(&task.id).copied().unwrap_or_default();
             let service = totals.services.entry(task.service).or_default();
             service.add_task(usage, &before);
+            service.add_lock(task.id, usage);
             if let Some(addresses) = self.running.listening(task.id) {
                 service.add_listeners(usage, addresses);
             }

@@ -87,7 +87,7 @@ pub struct TaskContext {
     pulse: Arc<Pulse>,
     alarms: Arc<Queue>,
     /// These two are dropped last, because they can publish the end of the task.
-    locks: Arc<TaskLocks>,
+    pub locks: Arc<TaskLocks>,
     pub scheduler: Arc<CpuScheduler>,
 }
 

@@ -89,5 +89,6 @@ fn sum(total: TaskUsage, usage: &TaskUsage) -> TaskUsage {
         egress_sent_bytes: total.egress_sent_bytes + usage.egress_sent_bytes,
         is_sleeping: false,
         instances: total.instances + usage.instances,
+        blocking_us: total.blocking_us.max(usage.blocking_us),
     }
 }

@@ -149,13 +149,25 @@ pub fn create_directory_at(files: &FilesView<'_>, fd: &Fd, path: String) -> Star
         created,
         async move |wasi, fd, path| {
             let start = wasi.table.get(&fd)?.clone();
-            let locked = match database {
-                Some(database) => database.lock(wasi, &fd).await?,
-                None => None,
+            let create = async {
+                let locked = match database {
+                    Some(database) => database.lock(wasi, &fd).await?,
+                    None => None,
+                };
+                wasi.create_directory_at(fd, path.clone()).await?;
+                FsResult::Ok(locked)
             };
-            wasi.create_directory_at(fd, path.clone()).await?;
-            if is_lock_name(&path) {
-                locks.created((tag, path), start, recorder, locked);
+            match create.await {
+                Ok(locked) if is_lock_name(&path) => {
+                    locks.created((tag, path), start, recorder, locked)
+                }
+                Ok(_) => {}
+                Err(error) => {
+                    if is_lock_name(&path) {
+                        locks.refused(&path);
+                    }
+                    return Err(error);
+                }
             }
             Ok(())
         },

@@ -12,6 +12,7 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Once, Weak};
+use std::time::{Duration, Instant};
 
 use minicloud_mount::{Change, Effect, Need, Recorder};
 use parking_lot::Mutex;
@@ -32,17 +33,25 @@ const HEADER: &[u8] = b"SQLite format 3\0";
 
 /// The mounted folders of all tasks. Tasks that share a volume search it only once, before any of them has a lock.
 #[derive(Default)]
-pub struct VolumesInUse(Mutex<BTreeMap<PathBuf, Weak<Once>>>);
+pub struct VolumesInUse(Mutex<BTreeMap<PathBuf, Weak<Shared>>>);
 
-/// The search of each mounted folder of a task.
-pub struct Searches(Vec<(PathBuf, Arc<Once>)>);
+/// What the tasks that mount one folder know together.
+#[derive(Default)]
+struct Shared {
+    search: Once,
+    /// The last lock that an instance did not get, by its file name.
+    refused: Mutex<Option<(String, Instant)>>,
+}
+
+/// The mounted folders of a task.
+pub struct Folders(Vec<(PathBuf, Arc<Shared>)>);
 
 /// The locks of all instances of a task.
 pub struct TaskLocks {
     held: Mutex<BTreeMap<LockName, Lock>>,
     instances: AtomicU64,
     threads: Arc<FileThreads>,
-    searches: Searches,
+    folders: Folders,
     /// The next task may start only when the last call of this one has ended.
     _exit: Arc<ExitPublisher>,
 }
@@ -52,6 +61,7 @@ pub type LockName = (Option<usize>, String);
 
 struct Lock {
     instance: u64,
+    since: Instant,
     /// The folder at which the path starts.
     start: Descriptor,
     recorder: Option<Arc<dyn Recorder>>,
@@ -67,16 +77,18 @@ pub struct InstanceLocks {
 }
 
 impl VolumesInUse {
-    pub fn join(&self, mounts: &[HostMount]) -> Searches {
+    pub fn join(&self, mounts: &[HostMount]) -> Folders {
         let (mut all, mut own) = (self.0.lock(), Vec::new());
         for mount in mounts {
-            all.retain(|_, search| search.strong_count() > 0);
-            let running = all.get(&mount.host).and_then(Weak::upgrade);
-            let search = running.unwrap_or_else(|| Arc::new(Once::new()));
-            all.insert(mount.host.clone(), Arc::downgrade(&search));
-            own.push((mount.host.clone(), search));
+            all.retain(|_, shared| shared.strong_count() > 0);
+            let shared = all
+                .get(&mount.host)
+                .and_then(Weak::upgrade)
+                .unwrap_or_default();
+            all.insert(mount.host.clone(), Arc::downgrade(&shared));
+            own.push((mount.host.clone(), shared));
         }
-        Searches(own)
+        Folders(own)
     }
 }
 
@@ -84,22 +96,44 @@ impl TaskLocks {
     pub fn new(
         threads: &Arc<FileThreads>,
         exit: &Arc<ExitPublisher>,
-        searches: Searches,
+        folders: Folders,
     ) -> Arc<TaskLocks> {
         Arc::new(TaskLocks {
             held: Mutex::default(),
             instances: AtomicU64::new(0),
             threads: threads.clone(),
-            searches,
+            folders,
             _exit: exit.clone(),
         })
     }
 
     /// Removes the locks in a volume, unless another task has used it since the last time. Blocks.
     pub fn remove_old(&self, folder: &Path, top: &File, recorder: Option<&dyn Recorder>) {
-        if let Some((_, once)) = self.searches.0.iter().find(|(path, _)| path == folder) {
-            once.call_once(|| drop(search(top, recorder, LOCK_SEARCH_DEPTH_MAX)));
+        if let Some((_, shared)) = self.folders.0.iter().find(|(path, _)| path == folder) {
+            shared
+                .search
+                .call_once(|| drop(search(top, recorder, LOCK_SEARCH_DEPTH_MAX)));
         }
+    }
+
+    /// The age of the oldest lock that the task holds, and that another instance has asked for in vain.
+    pub fn blocking(&self) -> Duration {
+        let refused = Vec::from_iter(
+            self.folders
+                .0
+                .iter()
+                .filter_map(|(_, shared)| shared.refused.lock().clone()),
+        );
+        let held = self.held.lock();
+        let wanted = held.iter().filter(|((_, path), lock)| {
+            refused
+                .iter()
+                .any(|(name, at)| name == file_name(path) && *at >= lock.since)
+        });
+        wanted
+            .map(|(_, lock)| lock.since.elapsed())
+            .max()
+            .unwrap_or_default()
     }
 
     pub fn for_instance(self: &Arc<Self>) -> Arc<InstanceLocks> {
@@ -129,12 +163,20 @@ impl InstanceLocks {
         if held.len() < LOCKS_TRACKED_MAX || held.contains_key(&name) || locked.is_some() {
             let lock = Lock {
                 instance: self.number,
+                since: Instant::now(),
                 start,
                 recorder,
                 _locked: locked,
             };
             held.insert(name, lock);
             self.has_locked.store(true, Ordering::Relaxed);
+        }
+    }
+
+    /// Notes that the instance could not create a folder.
+    pub fn refused(&self, path: &str) {
+        for (_, shared) in &self.task.folders.0 {
+            *shared.refused.lock() = Some((file_name(path).to_owned(), Instant::now()));
         }
     }
 
@@ -187,6 +229,10 @@ impl Lock {
 
 pub fn is_lock_name(path: &str) -> bool {
     path.ends_with(SUFFIX)
+}
+
+fn file_name(path: &str) -> &str {
+    path.rsplit_once('/').map_or(path, |(_, name)| name)
 }
 
 fn search(folder: &File, recorder: Option<&dyn Recorder>, levels: usize) -> io::Result<()> {
