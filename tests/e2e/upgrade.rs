@@ -1,6 +1,7 @@
 //! Upgrades from earlier releases, one node after the other, as the book describes it.
 mod clients;
 mod images;
+mod languages;
 mod owners;
 mod volumes;
 

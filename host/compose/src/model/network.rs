@@ -29,7 +29,7 @@ pub struct NetworkModel {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct IpamModel {
-    /// A network has one subnet. Further items are ignored with a warning.
+    /// A network uses the first subnet, and gives a warning if there are more. Its tasks reach each other all the same.
     pub config: Vec<IpamPoolModel>,
 }
 

@@ -17,6 +17,12 @@ use super::{
 use crate::keys::KEYS;
 use crate::place::Place;
 
+/// Only `size` matters: a task has one user, and neither devices nor executable files.
+const TMPFS_OPTIONS: [&str; 13] = [
+    "size", "rw", "mode", "uid", "gid", "exec", "noexec", "suid", "nosuid", "dev", "nodev",
+    "noatime", "relatime",
+];
+
 /// A service needs `image` or `build`.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
@@ -51,7 +57,7 @@ pub struct ServiceModel {
     pub extra_hosts: Option<At<ExtraHosts>>,
     /// Replaces tasks that run but do not work.
     pub healthcheck: Option<At<HealthModel>>,
-    /// Temporary folders, as `PATH` or `PATH:size=SIZE`. Other options have no effect.
+    /// Temporary folders, as `PATH` or `PATH:size=SIZE`. Options for users, modes and programs do not apply to a task. Any other is an obstacle.
     pub tmpfs: Option<At<StringOrList>>,
     /// As `--hostname`.
     pub hostname: Option<At<String>>,
@@ -157,6 +163,16 @@ impl ServiceModel {
         if let Some(At { value: folders, at }) = &self.tmpfs {
             for text in &folders.0 {
                 let (path, options) = text.split_once(':').unwrap_or((text, ""));
+                let names = options
+                    .split_terminator(',')
+                    .map(|it| it.split_once('=').map_or(it, |(name, _)| name));
+                for name in names.filter(|name| !TMPFS_OPTIONS.contains(name)) {
+                    refused.push((
+                        at,
+                        KEYS.refuse("tmpfs", text, &format!("remove the option '{name}'")),
+                    ));
+                }
+
                 let size = options
                     .split(',')
                     .find_map(|option| option.strip_prefix("size="));

@@ -15,7 +15,7 @@ pub enum Lane {
 }
 
 /// The first prefix that matches decides. Other tests belong to [`Lane::Waits`].
-const PREFIXES: [(&str, Lane); 21] = [
+const PREFIXES: [(&str, Lane); 22] = [
     ("applications::course", Lane::Alone),
     ("applications::", Lane::Builds),
     ("automation::node::", Lane::Builds),
@@ -37,6 +37,7 @@ const PREFIXES: [(&str, Lane); 21] = [
     ("rates::", Lane::Alone),
     ("routes::limits::a_flood", Lane::Alone),
     ("run::no_line_is_dropped", Lane::Alone),
+    ("upgrade::languages::", Lane::Builds),
 ];
 
 impl Lane {

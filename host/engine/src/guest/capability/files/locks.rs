@@ -11,7 +11,7 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Once, Weak};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::{Duration, Instant};
 
 use minicloud_mount::{Change, Effect, Need, Recorder};
@@ -38,7 +38,7 @@ pub struct VolumesInUse(Mutex<BTreeMap<PathBuf, Weak<Shared>>>);
 /// What the tasks that mount one folder know together.
 #[derive(Default)]
 struct Shared {
-    search: Once,
+    search: OnceLock<()>,
     /// The last lock that an instance did not get, by its file name.
     refused: Mutex<Option<(String, Instant)>>,
 }
@@ -112,7 +112,7 @@ impl TaskLocks {
         if let Some((_, shared)) = self.folders.0.iter().find(|(path, _)| path == folder) {
             shared
                 .search
-                .call_once(|| drop(search(top, recorder, LOCK_SEARCH_DEPTH_MAX)));
+                .get_or_init(|| drop(search(top, recorder, LOCK_SEARCH_DEPTH_MAX)));
         }
     }
 
