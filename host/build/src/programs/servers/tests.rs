@@ -20,7 +20,7 @@ fn findings(command: &str, files: &[(&str, &[u8])]) -> Findings {
     let programs = "fastapi flask gunicorn hypercorn python uvicorn uwsgi waitress-serve";
     process.programs = programs.split(' ').map(str::to_owned).collect();
     process.folder = "/app".to_owned();
-    start.ports.push(Some(8000));
+    start.has_clients = true;
     rehearse(&process, image, Some(&start)).findings
 }
 
