@@ -395,6 +395,7 @@ fn commands_reach_a_deployed_stack_and_its_preview() {
         ("down", "stack rm shop"),
         ("stop", "stack services shop"),
         ("run --build web", "--build"),
+        ("--env-file /dev/null run web", "'-p shop'"),
     ] {
         assert_contains(&node.refused(&format!("compose {at} {verb}")), advice);
     }

@@ -5,6 +5,8 @@ mod inspect;
 mod schedule;
 
 use clap::Subcommand;
+use minicloud_client::Client;
+use minicloud_core::version::ClusterVersion;
 
 use crate::local_node::connect;
 use crate::local_node::data_dir::Choice;
@@ -32,4 +34,10 @@ impl Backup {
             }
         }
     }
+}
+
+/// A node of version 0.5 saves no volume unless it is asked to.
+async fn omits_volumes(client: &Client) -> anyhow::Result<bool> {
+    let version = client.version().await?.version;
+    Ok(ClusterVersion::of_program(&version) < Some(ClusterVersion::V0_6))
 }

@@ -55,7 +55,9 @@ impl Settings {
             {
                 match source {
                     Source::Text(text) => texts.push(text),
-                    Source::File(path) if files.is_file(&path) => {
+                    Source::Folder(folder, path)
+                        if files.is_folder(&folder) && !files.is_file(&path) => {}
+                    Source::File(path) | Source::Folder(_, path) if files.is_file(&path) => {
                         texts.push(files::read(
                             files,
                             &path,
@@ -63,8 +65,7 @@ impl Settings {
                             budget,
                         )?);
                     }
-                    Source::File(_) => {}
-                    Source::Elsewhere => self.guards_entry_point = Some(entry.key_at.clone()),
+                    _ => self.guards_entry_point = Some(entry.key_at.clone()),
                 }
             }
             if named.is_some() && texts.len() == count {
@@ -109,6 +110,8 @@ fn named_file(text: &str) -> Option<PathBuf> {
 
 enum Source {
     File(PathBuf),
+    /// A mounted folder, and the path at which it can have the file.
+    Folder(PathBuf, PathBuf),
     Text(String),
     /// A config that this document does not have.
     Elsewhere,
@@ -123,12 +126,10 @@ fn sources(document: &Node, service: &Node, file: &Path) -> Vec<Source> {
         if let (Some(source), Some(target)) = (part("source"), part("target"))
             && let Ok(inside) = file.strip_prefix(target)
         {
-            found.push(Source::File(
-                Path::new(source)
-                    .components()
-                    .chain(inside.components())
-                    .collect(),
-            ));
+            found.push(match inside.as_os_str().is_empty() {
+                true => Source::File(source.into()),
+                false => Source::Folder(source.into(), Path::new(source).join(inside)),
+            });
         }
     }
 

@@ -49,9 +49,10 @@ impl Create {
             Place::Standard | Place::File(_) => None,
         };
         let passphrase = self.passphrase.get_new()?;
+        let is_default = self.volume.is_empty() && !self.no_volumes;
         let request = CreateBackup {
             volumes: self.volume,
-            all_volumes: self.all_volumes,
+            all_volumes: self.all_volumes || (is_default && super::omits_volumes(client).await?),
             no_volumes: self.no_volumes,
         };
         let download = client.create_backup(&request).await?;

@@ -62,7 +62,7 @@ pub struct Schedule {
 
 impl Schedule {
     pub async fn run(self, client: &Client) -> anyhow::Result<()> {
-        let status = match (self.times.as_deref(), &self.url) {
+        let mut status = match (self.times.as_deref(), &self.url) {
             (None, _) if self.take_over => {
                 client.resume_backup_schedule().await?;
                 self.first_backup(client).await?
@@ -79,6 +79,8 @@ impl Schedule {
             (Some(times), Some(url)) => self.set(client, times, url).await?,
         };
 
+        let is_default = status.plan.volumes.is_empty() && !status.plan.all_volumes;
+        status.plan.no_volumes |= is_default && super::omits_volumes(client).await?;
         match self.format {
             TextOrJson::Json => print_json(&status)?,
             TextOrJson::Text => say!("{}", describe(&status, Timestamp(milliseconds_now()))),
@@ -94,13 +96,14 @@ impl Schedule {
             .with_context(|| format!("cannot use {url}"))?;
         bucket.key = Base64(self.passphrase.get_new()?.as_bytes().to_vec());
 
+        let is_default = self.volume.is_empty() && !self.no_volumes;
         let request = filled!(SetBackupSchedule {
             bucket,
             schedule: times.to_owned(),
             timezone: self.timezone.clone(),
             retention_ms: self.retention,
             volumes: self.volume.clone(),
-            all_volumes: self.all_volumes,
+            all_volumes: self.all_volumes || (is_default && super::omits_volumes(client).await?),
             no_volumes: self.no_volumes,
             take_over: self.take_over,
         });

@@ -92,11 +92,17 @@ impl Run {
     fn execute(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
         let entrypoint = self.entrypoint.as_deref().map(parse::words).transpose();
         let entrypoint = entrypoint.map_err(anyhow::Error::msg)?;
-        let name = self.task.args(outer).name()?;
+        let given = self.task.args(outer);
+        let name = given.name()?;
         let found = ProjectNode::find(choice, &name)?;
         if found.is_running() {
             let client = block_on(found.client(&name))?;
             if !block_on(stack::services(&client, &name))?.is_empty() {
+                ensure!(
+                    given.file.is_empty() && given.options.env_file.is_empty(),
+                    "{name} is a deployed stack, so the command would run with its settings and not with those of your files; \
+                     to do that, use '-p {name}' without --file and --env-file"
+                );
                 return block_on(self.run_in_stack(&client, &name, entrypoint));
             }
         }

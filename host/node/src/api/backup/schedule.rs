@@ -94,6 +94,8 @@ pub async fn set(
     volumes.sort();
     volumes.dedup();
 
+    // A leader of version 0.5 would understand the default as no volumes.
+    let is_misread = volumes.is_empty() && state.cluster_version() < ClusterVersion::V0_6;
     let access = seal(&api, &state, &request.bucket).await?;
     let plan = filled!(BackupPlan {
         url: request.bucket.url,
@@ -102,7 +104,7 @@ pub async fn set(
             .retention_ms
             .unwrap_or(BACKUP_RETENTION_DEFAULT.as_secs() * 1_000),
         volumes,
-        all_volumes: request.all_volumes,
+        all_volumes: request.all_volumes || is_misread,
         no_volumes: request.no_volumes,
     });
     change(

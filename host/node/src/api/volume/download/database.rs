@@ -37,7 +37,8 @@ pub(super) async fn export(
             it.kind == MountKind::Volume
                 && it.source == site.volume.spec.name
                 && it.target == FOLDER
-        }) && sql::is_database(api, service)
+        }) && !service.spec.task.settings.subpaths.contains_key(FOLDER)
+            && sql::is_database(api, service)
             && api.owns(&state, Object::service(service))
             && state
                 .tasks_of_service(service.id)
