@@ -1,5 +1,6 @@
 //! Volumes that an earlier release has written.
-use super::{V0_2, V0_3, V0_4, old_cluster, old_node, old_program};
+use super::{V0_2, V0_3, V0_4, V0_5, old_cluster, old_node, old_program};
+use crate::backups::passphrase;
 use crate::copies::client::PORT;
 use crate::copies::lost_disks::empty_volumes;
 use crate::copies::{ask, wait_for_copies};
@@ -89,4 +90,25 @@ fn copies_and_snapshots_of_version_0_4_survive_each_step_of_an_upgrade() {
     wait_until("the task has it", || {
         ask(first, "get /data/text") == "first"
     });
+}
+
+#[test]
+#[ignore = "needs version 0.5.0; cargo xtask test --full builds it and runs this"]
+fn a_backup_of_a_node_of_version_0_5_has_its_volumes() {
+    let Some(old) = old_program(V0_5) else { return };
+    let mut cluster = old_node(&old);
+    let (options, file) = (
+        passphrase(cluster.folder()),
+        cluster.folder().join("backup"),
+    );
+    let node = &mut cluster.nodes[0];
+    node.ok("service create --name cache --mount source=keys,target=/data redis");
+
+    node.program = minicloud().into();
+    let created = node.cli(&format!("backup create {options} {}", quote(file)));
+    let report = String::from_utf8_lossy(&[created.stdout, created.stderr].concat()).into_owned();
+    assert!(
+        created.status.success() && !report.contains("use --volume"),
+        "{report}"
+    );
 }
