@@ -43,7 +43,9 @@ impl ExpectedCommand<'_> {
             return vec![format!("minicloud {path}")];
         }
 
-        let is_shown = |flag: &str| help.lines().any(|line| describes(line, flag));
+        let is_alias = |flag: &str| help.contains(&format!("[alias: {flag}]"));
+        let is_shown =
+            |flag: &str| is_alias(flag) || help.lines().any(|line| describes(line, flag));
         self.flags
             .iter()
             .filter(|flag| !is_shown(flag))

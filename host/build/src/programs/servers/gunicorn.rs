@@ -188,8 +188,8 @@ fn of_file(given: &Settings, check: &mut Check<'_>) -> Settings {
         settings.remove(name);
         let matters = TABLE.check(name).is_err() || matches!(name, "bind" | "worker_class");
         if matters && !given.contains_key(name) {
-            (check.findings).note(format!(
-                "{at} computes '{name}', so only the task can check it"
+            check.findings.unchecked.push(format!(
+                "the setting '{name}', which {at} computes; the task checks it when it starts"
             ));
         }
     }

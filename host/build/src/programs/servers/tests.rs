@@ -115,9 +115,12 @@ fn the_file_of_gunicorn_is_read_in_any_encoding() {
         expected[..1]
     );
 
-    let notes = |command| findings(command, &files).notes().join("|");
-    assert!(notes("gunicorn --chdir web app").contains(":6 computes 'certfile'"));
-    assert!(notes("gunicorn -c other.py app").contains("only the task can check"));
+    let unchecked = |command| findings(command, &files).unchecked.join("|");
+    assert!(
+        unchecked("gunicorn --chdir web app")
+            .contains("'certfile', which /app/web/gunicorn.conf.py:6")
+    );
+    assert!(unchecked("gunicorn -c other.py app").contains("/app/other.py"));
 }
 
 #[test]
