@@ -126,6 +126,7 @@ fn a_failed_build_says_why() {
             && error.contains("'minicloud build --help'"),
         "{error}"
     );
+    std::fs::remove_file(folder.join("Dockerfile")).unwrap();
 
     let error = error_with(
         "bad.wat",

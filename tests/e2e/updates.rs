@@ -242,18 +242,18 @@ fn hosts_from_flags_and_compose_files_reach_the_tasks() {
     assert!(!connects("db.test"));
 
     let file = cluster.folder().join("compose.yml");
-    let service = json!({
+    let mut service = json!({
         "image": program, "command": "resolve db", "deploy": {"mode": "replicated-job"},
         "extra_hosts": {"db": "127.0.0.10", "machine": "host-gateway"},
     });
     std::fs::write(&file, json!({"services": {"job": service}}).to_string()).unwrap();
-    let output = node.cli(&format!("stack deploy -c {} shop", quote(&file)));
-    let warnings = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{warnings}");
-    assert!(
-        warnings.contains("ignoring invalid host 'machine=host-gateway'"),
-        "{warnings}"
-    );
+    let deploy = format!("stack deploy -c {} shop", quote(&file));
+    let error = node.refused(&deploy);
+    assert!(error.contains("'machine=host-gateway'"), "{error}");
+
+    service["x-minicloud"] = json!({"skip": ["compose:extra_hosts"]});
+    std::fs::write(&file, json!({"services": {"job": service}}).to_string()).unwrap();
+    node.ok(&deploy);
     wait_for_line("shop_job", "127.0.0.10");
     assert_eq!(hosts("shop_job"), json!({"db": ["127.0.0.10"]}));
 }
