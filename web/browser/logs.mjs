@@ -21,7 +21,7 @@ export async function markupStaysText({ cluster, page }) {
 
   for (const [address, text] of [
     ["services/markup?tab=settings", `note=${MARKUP}`],
-    ["services/markup?tab=logs", `the setting '${MARKUP}'`],
+    ["services/markup?tab=logs", `'${MARKUP}' of redis`],
     [`volumes/${encodeURIComponent(MARKUP)}`, MARKUP],
   ]) {
     await visit(page, address);

@@ -81,7 +81,7 @@ export async function changesSayWhatIsNotKept({ cluster, shop, page }) {
 }
 
 export async function failedStackHasHistory({ cluster, shop, page }) {
-  const service = `{ image: redis, command: ["--no-such-option", x], restart: "no" }`;
+  const service = `{ image: redis, command: ["--dir", "/elsewhere"], restart: "no" }`;
   const file = shop.write("broken/compose.yml", `{ name: broken, services: { cache: ${service} } }`);
   await assert.rejects(cluster.run("deploy -f", file));
 
