@@ -6,6 +6,7 @@
 //! The last folder belongs to the version in development. Its content is in `v0_5.rs`. After a
 //! change there, run `write_the_files`, which replaces this folder and no other.
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
+mod killed;
 mod v0_1;
 mod v0_2;
 mod v0_3;
