@@ -91,7 +91,11 @@ fn an_image_of_each_language_runs_after_the_upgrade() {
     node.ok("start");
     for ((name, _), port) in PROJECTS.into_iter().zip(8001..) {
         node.ok(&format!("service scale {name}=1"));
-        let answer = wait_for("the server answers", || node.http(port, "/"));
-        assert_eq!(answer, (200, name.to_owned()));
+        let (status, body) = wait_for("the server answers", || node.http(port, "/"));
+        // The body can be in chunks.
+        assert!(
+            status == 200 && body.lines().any(|line| line == name),
+            "{name}: {status} {body}"
+        );
     }
 }
