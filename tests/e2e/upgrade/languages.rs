@@ -56,7 +56,15 @@ const PROJECTS: [(&str, &[(&str, &str)]); 6] = [
         "ruby",
         &[
             ("Gemfile", ""),
-            ("config.ru", "run ->(env) { [200, {}, ['ruby']] }"),
+            (
+                "server.rb",
+                r#"require "socket"
+                server = TCPServer.new("0.0.0.0", 80)
+                while client = server.accept
+                  client.write "HTTP/1.0 200 OK\r\n\r\nruby" if client.gets("\r\n\r\n")
+                  client.close
+                end"#,
+            ),
         ],
     ),
 ];
