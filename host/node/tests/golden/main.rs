@@ -3,8 +3,8 @@
 //! Each folder contains the files that one version has written. The files of a released version
 //! never change. If this version reads a record differently, the clusters of users lose it.
 //!
-//! The last folder belongs to the version in development. Its content is in `v0_5.rs`. After a
-//! change there, run `write_the_files`, which replaces this folder and no other.
+//! If the version in development stores something new, it gets a module and a folder of its own.
+//! `write_the_files` writes that folder, and refuses that of a release.
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 mod killed;
 mod v0_1;

@@ -86,6 +86,7 @@ fn a_setting_that_a_task_would_drop_is_an_obstacle_until_it_is_skipped() {
             found.len() == 1 && found[0].ends_with(name),
             "{command}: {found:?}"
         );
+
         let skipping = format!("{SKIP_VARIABLE}=a:b,{name} {command}");
         assert_eq!(refused(&skipping, &[]), [""; 0], "{command}");
     }
