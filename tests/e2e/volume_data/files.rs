@@ -244,3 +244,36 @@ fn a_worker_reaches_the_files_of_the_volumes_that_it_holds() {
             .contains("run this on a manager")
     );
 }
+
+#[test]
+fn a_database_is_not_copied_without_its_log() {
+    let cluster = Cluster::with_workers(0);
+    let manager = &cluster.nodes[0];
+    start_files(manager, "");
+    shell(
+        manager,
+        "mkdir in; for name in a.db a.db-wal plain.db; do echo $name > in/$name; done; : > in/plain.db-wal; \
+         minicloud volume cp in data:; minicloud volume cp in/plain.db data:; minicloud volume cp data:in/plain.db .",
+    );
+
+    let local = |name: &str| quote(cluster.folder().join(name));
+    for (paths, message) in [
+        (
+            format!("data:in/a.db {}", local("")),
+            "without data:in/a.db-wal",
+        ),
+        ("data:in/a.db -".to_owned(), "without data:in/a.db-wal"),
+        (format!("{} data:", local("in/a.db")), "copy its folder"),
+        (
+            format!("{} data:in/a.db", local("plain.db")),
+            "would damage",
+        ),
+        (
+            format!("data:plain.db {}", local("in/a.db")),
+            "would damage",
+        ),
+    ] {
+        let refusal = manager.refused(&format!("volume cp {paths}"));
+        assert!(refusal.contains(message), "{refusal}");
+    }
+}

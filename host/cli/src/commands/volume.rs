@@ -3,6 +3,7 @@ mod archive;
 mod backup;
 mod copies;
 mod cp;
+mod database;
 mod files;
 mod removal;
 mod restore;

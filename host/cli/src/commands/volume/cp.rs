@@ -8,13 +8,14 @@ use anyhow::{Context, anyhow, bail, ensure};
 use bytes::Bytes;
 use clap::Args;
 use minicloud_backup::archive::Unpacker;
-use minicloud_client::types::{ErrorKind, ExportVolume, ListFiles};
+use minicloud_client::types::{ErrorKind, ExportVolume, ListFiles, VolumeFile};
 use minicloud_client::{Client, ClientError, Download};
 use tar::{Archive, Builder, Header};
 use tokio::sync::mpsc;
 use tokio_util::io::{StreamReader, SyncIoBridge};
 
 use super::archive;
+use super::database::{self, Place};
 use crate::terminal::interrupt::Signals;
 use crate::terminal::output::warn;
 
@@ -69,14 +70,19 @@ fn own_name(path: &str) -> Option<&Path> {
 }
 
 /// Returns `None` if nothing has the path.
-async fn is_folder(
+async fn is_folder(client: &Client, place: (&str, &str)) -> Result<Option<bool>, ClientError> {
+    let found = status_in_volume(client, place).await?;
+    Ok(found.map(|file| file.kind == "folder"))
+}
+
+pub(super) async fn status_in_volume(
     client: &Client,
     (volume, path): (&str, &str),
-) -> Result<Option<bool>, ClientError> {
+) -> Result<Option<VolumeFile>, ClientError> {
     let mut query = ListFiles::default();
     (query.path, query.depth) = (path.to_owned(), Some(0));
     match client.volume_files(volume, &query).await {
-        Ok(found) => Ok(found.first().map(|file| file.kind == "folder")),
+        Ok(found) => Ok(found.into_iter().next()),
         Err(ClientError::Api {
             kind: ErrorKind::NotFound,
             ..
@@ -103,6 +109,11 @@ async fn copy_in(
         Some(name) => target.join(name),
         None => target.to_owned(),
     };
+    if status.is_file() {
+        database::check_source(client, Place::Local(source)).await?;
+        database::check_target(client, Place::Volume(volume, &name.to_string_lossy())).await?;
+    }
+
     let source = PathBuf::from(source);
     let packing = move |output: &mut _| pack(&source, &Path::new(".").join(name), output);
     archive::upload(client, (volume, ""), packing)
@@ -167,6 +178,10 @@ async fn copy_out(
     let mut request = ExportVolume::default();
     path.clone_into(&mut request.path);
     request.name = own_name(path).map(|name| name.to_string_lossy().into_owned());
+    let is_file = is_folder(client, (volume, path)).await? == Some(false);
+    if is_file {
+        database::check_source(client, Place::Volume(volume, path)).await?;
+    }
     if destination == "-" {
         return archive::print(client, volume, &request).await;
     }
@@ -180,7 +195,6 @@ async fn copy_out(
     };
     let mut folder = resolved.as_path();
     if !folder.is_dir() {
-        let is_file = is_folder(client, (volume, path)).await? == Some(false);
         ensure!(
             !(is_file && destination.ends_with('/')),
             "no such folder: {destination}"
@@ -192,6 +206,11 @@ async fn copy_out(
             .parent()
             .filter(|parent| *parent != Path::new(""))
             .unwrap_or(Path::new("."));
+    }
+
+    if let Some(name) = request.name.as_ref().filter(|_| is_file) {
+        let target = folder.join(name);
+        database::check_target(client, Place::Local(&target.to_string_lossy())).await?;
     }
 
     let unpacker =
