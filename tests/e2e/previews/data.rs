@@ -174,7 +174,7 @@ fn a_preview_leaves_production_room_on_the_disk() {
 }
 
 #[test]
-fn only_what_the_scrub_mounts_counts_as_scrubbed_and_stays_so() {
+fn a_scrub_must_cover_each_clone_and_cannot_be_dropped() {
     let Some(site) = Site::start(1) else { return };
     let compose = "
 services:
@@ -183,26 +183,27 @@ services:
 volumes: {data: {}, media: {}}
 ";
     let shop = Project::new(&site, compose);
-    shop.write(
-        "compose.production.yml",
-        &SCRUB
-            .replace(", DATABASE_TOKEN_FILE: /run/secrets/token", "")
-            .replace("    secrets: [token]\n", ""),
-    );
+    let scrub = SCRUB
+        .replace(", DATABASE_TOKEN_FILE: /run/secrets/token", "")
+        .replace("    secrets: [token]\n", "");
+    shop.write("compose.production.yml", &scrub);
     shop.write("scrub/1.sql", "select 1");
     shop.ok("deploy");
     shop.ok("preview allow --public shop");
 
-    let printed = shop.ok("deploy --preview pr-1 --with-data");
-    for line in [
-        "shop_data, and scrubbed\n",
-        "cloned from shop_media\n",
-        "shop_media is not scrubbed",
-    ] {
-        assert_contains(&printed, line);
+    let preview = "deploy --preview pr-1 --with-data";
+    shop.refused(preview, "does not cover the volume shop_media");
+    shop.write(
+        "compose.production.yml",
+        &scrub.replace("    build:", "    volumes: [media:/media]\n    build:"),
+    );
+    shop.ok("deploy");
+    let printed = shop.ok(preview);
+    for volume in ["shop_data", "shop_media"] {
+        assert_contains(&printed, &format!("{volume}, and scrubbed\n"));
     }
     site.visitor(0, HTTPS_PORT)
-        .wait_for("shop-pr-1.previews.localhost", "401");
+        .wait_for("shop-pr-1.previews.localhost", "200");
 
     assert_contains(
         &shop.ok("deploy -f compose.yml"),

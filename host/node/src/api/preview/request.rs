@@ -92,19 +92,18 @@ pub(super) async fn plan(
         new.clones = clones(state, &row, &specs, &scrub)?;
         for clone in new.clones.iter().filter(|clone| !clone.is_scrubbed) {
             check_was_not_scrubbed(&row, &clone.source)?;
+            if !scrub.is_empty() {
+                return Err(ApiError::conflict(format!(
+                    "the scrub of {} does not cover the volume {}; mount it in the job and deploy again, or leave it out of the preview",
+                    row.origin, clone.source
+                )));
+            }
             if row.is_scrubbed {
                 new.link_key = secret(api).0;
             }
-            let advice = match scrub.is_empty() {
-                true => format!(
-                    "deploy {} with a job that has the profile preview-scrub",
-                    row.origin
-                ),
-                false => "mount it in the job, or in a service that the job depends on".to_owned(),
-            };
             warnings.push(format!(
-                "the clone of {} is not scrubbed; to hide its data, {advice}",
-                clone.source
+                "the clone of {} is not scrubbed; to hide its data, deploy {} with a job that has the profile preview-scrub",
+                clone.source, row.origin
             ));
         }
         if request.needs_scrub {
