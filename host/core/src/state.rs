@@ -41,6 +41,7 @@ mod lookup;
 mod monitoring;
 mod network;
 mod node;
+mod orders;
 mod ownership;
 mod preview;
 mod record;

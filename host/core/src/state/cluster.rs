@@ -147,6 +147,9 @@ impl Writer<'_> {
                 self.keep_template(service);
             }
             self.update_histories();
+            if before.cluster_version() < ClusterVersion::V0_6 && version >= ClusterVersion::V0_6 {
+                self.drop_ignored_orders();
+            }
             if self.state.records_owners() && !before.records_owners() {
                 self.record_all_owners(&before);
             }

@@ -12,7 +12,9 @@ use minicloud_core::filled;
 use minicloud_core::id::{DeploymentId, FileId, ServiceId};
 use minicloud_core::limits::DEPLOYMENTS_KEPT;
 use minicloud_core::preview::{PreviewCommand, PreviewUpdate};
-use minicloud_core::spec::{FileKind, FileSpec, Payload, ServiceMode, ServiceSpec};
+use minicloud_core::spec::{FileKind, FileSpec, Payload, ServiceMode, ServiceSpec, UpdateOrder};
+use minicloud_core::state::NodeDescription;
+use minicloud_core::version::ClusterVersion;
 use serde_json::json;
 
 use crate::cluster;
@@ -430,4 +432,49 @@ fn the_name_of_a_preview_lets_no_service_of_the_stack_escape_the_grants() {
         );
         assert!(checked.unwrap_err().contains("belongs to the preview"));
     }
+}
+
+#[test]
+fn the_order_that_version_0_5_has_ignored_does_not_come_into_effect() {
+    let (mut world, version) = (World::new(), ClusterVersion::V0_5);
+    world
+        .create_cluster_of_version_0_2("10.0.0.0/8", None)
+        .unwrap();
+    world
+        .apply(Command::RaiseClusterVersion { version })
+        .unwrap();
+    let description = NodeDescription {
+        version: "0.5.0".to_owned(),
+        ..NodeDescription::default()
+    };
+    world.add_nodes(1, None, &description).unwrap();
+
+    for version in ["1", "2"] {
+        let mut row = shop("api web", version);
+        edit(&mut row, 0).update.order = Some(UpdateOrder::StartFirst);
+        let web = edit(&mut row, 1);
+        web.update.order = Some(UpdateOrder::StartFirst);
+        let mount = json!({"kind": "volume", "source": "data", "target": "/data"});
+        web.task.mounts = vec![serde_json::from_value(mount).unwrap()];
+        web.task.settings.share_volumes = true;
+        world.deploy(row);
+    }
+    world.upgrade().unwrap();
+
+    let expected = [Some(UpdateOrder::StartFirst), None];
+    let rollback = world.state.rollback_of("shop", None).unwrap();
+    let specs = rollback.steps.iter().flat_map(|step| &step.spec);
+    assert_eq!(
+        Vec::from_iter(specs.map(|spec| spec.update.order)),
+        expected
+    );
+    for (name, order) in ["shop_api", "shop_web"].into_iter().zip(expected) {
+        let service = world.state.find_service(name).unwrap();
+        let previous = service.previous_spec.as_ref().unwrap();
+        assert_eq!(
+            [service.spec.update.order, previous.update.order],
+            [order; 2]
+        );
+    }
+    world.check();
 }
