@@ -14,6 +14,7 @@ from .project import Project
 
 def pip(needs: Needs, base: Path, options: Options) -> None:
     given = options.given
+    needs.has_no_index |= "--no-index" in given
     for option in ("--index-url", "--extra-index-url", "--find-links"):
         for place in given.get(option, []):
             requirements.add_line(needs, base, f"{option} {place}", needs.lines)

@@ -22,7 +22,7 @@ def fit(lines: list[str], needs: Needs) -> list[str]:
         older = ((3, minor) for minor in range(GUEST_VERSION[1], MINOR_VERSION_MIN, -1))
         named = [line for line in lines if name_of(line)]
         version = next((version for version in older if any(can_hold(line, version) for line in ranged)), None)
-        if version and not any(can_hold(line, GUEST_VERSION) for line in named if "python_" in line):
+        if version and not any(can_hold(line, GUEST_VERSION) for line in named):
             return [evaluated(line, version) for line in lines]
 
     kept = {name_of(line) for line in lines if can_hold(line, GUEST_VERSION)}

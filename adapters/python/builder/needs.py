@@ -46,6 +46,8 @@ class Needs:
     lines: list[str] = field(default_factory=list)
     constraints: list[str] = field(default_factory=list)
     indexes: Indexes = field(default_factory=Indexes)
+    # Whether the command forbids all indexes.
+    has_no_index: bool = False
     projects: list[Local] = field(default_factory=list)
     obstacles: list[tuple[str, str]] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)

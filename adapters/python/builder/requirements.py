@@ -81,7 +81,9 @@ def add_line(needs: Needs, base: Path, line: str, lines: list[str]) -> None:
         needs.obstacles.append((subject_of(shown), f"the requirement '{shown}' uses a variable: write its value there"))
     elif needs.limit and (location := LOCATION.fullmatch(line)):
         lines += located_option(needs, base, location[1], location[2].strip("\"'"))
-    elif needs.limit and line.startswith(("--no-index", "-r", "-c", "--requirement", "--constraint")):
+    elif needs.limit and line.startswith("--no-index"):
+        needs.has_no_index = True
+    elif needs.limit and line.startswith(("-r", "-c", "--requirement", "--constraint")):
         return
     elif wheel := WHEEL.match(line):
         lines.append(line if "://" in wheel[2] else with_digest(needs, base, line, wheel))

@@ -12,7 +12,8 @@ from .needs import Needs
 from .options import Options
 from .project import Project
 
-PIP_KEYS = ("index-url", "extra-index-url", "find-links", "constraint", "requirement")
+PIP_KEYS = ("index-url", "extra-index-url", "find-links", "constraint", "requirement", "no-index")
+TRUE = ("1", "true", "yes", "on")
 # The option of pip that each variable stands for.
 VARIABLES = {
     "pdm": {"PDM_PYPI_URL": "index-url"},
@@ -33,7 +34,7 @@ UV_FLAGS = {"UV_NO_DEV": "--no-dev", "UV_NO_DEFAULT_GROUPS": "--no-default-group
 
 def add_flags(program: str, env: dict[str, str], options: Options) -> None:
     for name, flag in UV_FLAGS.items() if program == "uv" else ():
-        if env.get(name, "").lower() in ("1", "true", "yes", "on"):
+        if env.get(name, "").lower() in TRUE:
             options.given.setdefault(flag, [])
 
 
@@ -51,9 +52,22 @@ def apply(needs: Needs, base: Path, program: str, env: dict[str, str]) -> None:
 
     if any(line.startswith(("-i ", "--index-url ")) for line in needs.lines):
         settings.pop("index-url", None)
+    needs.has_no_index |= settings.pop("no-index", "").lower() in TRUE
     for key, values in settings.items():
         for value in values.split():
             add(needs, base, key, value)
+    if needs.has_no_index:
+        prefer_links(needs)
+
+
+def prefer_links(needs: Needs) -> None:
+    """Without an index, these places decide about each package that they have.
+
+    The index still supplies the others, because the build does not run the earlier steps that download or compile them.
+    """
+    places = [line.split(maxsplit=1)[1] for line in needs.lines if line.startswith(("-f ", "--find-links "))]
+    needs.lines[:] = [line for line in needs.lines if not line.startswith(("-f ", "--find-links "))]
+    needs.add_indexes(indexes.Indexes(tuple(indexes.Index(place, is_flat=True) for place in places)))
 
 
 def add(needs: Needs, base: Path, key: str, value: str) -> None:

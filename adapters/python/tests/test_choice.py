@@ -67,6 +67,16 @@ class SettingsTest(FolderTest):
         needs = self.follow({"etc/uv/uv.toml": f"index-url = '{OWN}'"}, {}, "uv")
         self.assertEqual(([index.url for index in needs.indexes.own], needs.indexes.has_public), ([OWN], False))
 
+    def test_without_an_index_the_links_decide(self):
+        for arguments in [
+            ({}, {"PIP_NO_INDEX": "1", "PIP_FIND_LINKS": OWN}),
+            ({"etc/pip.conf": f"[global]\nno-index = true\nfind-links = {OWN}"},),
+            ({}, {}, "pip", "pip", ["six", "--no-index", "-f", OWN]),
+            ({"app/r.txt": f"--no-index\n-f {OWN}\nsix"}, {}, "pip", "pip", ["-r", "r.txt"]),
+        ]:
+            needs = self.follow(*arguments)
+            self.assertEqual((needs.lines, list(needs.indexes.own)), (["six"], [(OWN, "", True)]), arguments)
+
     def test_constraints_apply_and_other_settings_are_obstacles(self):
         self.assertEqual(self.follow({"c.txt": "six==1"}, {"PIP_CONSTRAINT": "/c.txt"}).constraints, ["six==1"])
         poetry = PROJECT + "[tool.poetry.dependencies]\nsix = {source = 'own'}"
@@ -104,6 +114,7 @@ class VersionsTest(test_dependencies.IndexTest):
         needs = read(f"a ; python_version >= '3.9'\nb ; {own}\nc ; os_name == 'nt'")
         self.assertEqual(self.chosen(*needs.lines), {"a": "1.0"})
         self.assertRegex(needs.notes[-1], "for another Python: b$")
+        self.assertEqual(self.chosen(*read(f"a\nb ; {own}").lines), {"a": "1.0"})
 
     def test_skip_is_no_remedy_for_a_package_that_another_one_always_imports(self):
         for name in ("lxml", "python_magic"):
