@@ -69,9 +69,12 @@ export function runInstallScripts({ root, manifest }, work) {
   const [stampFile, stamp] = [join(work, SCRIPTS_STAMP), JSON.stringify(names.map((name) => manifest.scripts?.[name]))];
   if (isFile(stampFile) && readFileSync(stampFile, "utf8") === stamp) return;
 
+  // A script such as only-allow asks which tool has started it.
+  const [tool] = findLock(root).command;
+  const flags = ["--ignore-scripts", ...(tool === "npm" ? [] : [`--user-agent=${tool}/0`])];
   for (const name of names) {
     const options = { cwd: root, timeout: INSTALL_TIMEOUT_MS };
-    const { status } = spawnSync("npm", ["run", "--ignore-scripts", name], { ...options, stdio: ["ignore", 2, 2] });
+    const { status } = spawnSync("npm", ["run", ...flags, name], { ...options, stdio: ["ignore", 2, 2] });
     if (status !== 0) throw new Failure(`npm run ${name} failed`);
   }
   writeFileSync(stampFile, stamp);

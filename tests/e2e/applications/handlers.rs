@@ -35,6 +35,7 @@ fn a_login_comes_before_the_public_files_and_other_locales_throw() {
     };
     shop.ok("compose up -d");
     assert_eq!(get(&shop, "/private/report.csv").0, 401);
+    assert_eq!(get(&shop, "/private%2Freport.csv").0, 404);
     assert_eq!(get(&shop, "/note.txt"), (200, "patched\n".to_owned()));
     assert_eq!(get(&shop, "/price"), (200, "1,234.5".to_owned()));
     assert_eq!(get(&shop, "/price?in=de").0, 500);

@@ -8,6 +8,9 @@ import { Headers } from "../web/headers.ts";
 import type { Request } from "../web/request.ts";
 import { Response } from "../web/response.ts";
 
+/** That of a slash, a backslash, a letter, a digit or one of `-._~`. A router would not know such a path, and skip its login. */
+const NEEDLESS_ESCAPE = /%(2[d-f]|3\d|[46][1-9a-f]|5[\dacf]|7[\dae])/i;
+
 /** The files of the folder of assets, by the path of their URL. An image does not change. */
 let assets: Map<string, string> | undefined;
 
@@ -16,7 +19,8 @@ export function findAsset(folder: string, target: string, request: Request): str
   if (request.method !== "GET" && request.method !== "HEAD") return undefined;
   assets ??= listAssets(folder, "/", new Map());
 
-  const path = decodePath(target.split("?", 1)[0]);
+  const [encoded] = target.split("?", 1);
+  const path = NEEDLESS_ESCAPE.test(encoded) ? undefined : decodePath(encoded);
   return path && assets.get(path);
 }
 

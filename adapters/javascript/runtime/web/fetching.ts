@@ -3,6 +3,7 @@
 import { REDIRECTS_MAX } from "../limits.ts";
 import type { AbortSignal } from "./abort.ts";
 import { Source, streamOf, takeBody } from "./body.ts";
+import { checkGlobalDispatcher } from "./dispatcher.ts";
 import { Headers } from "./headers.ts";
 import { Request, type RequestInit, signalOf } from "./request.ts";
 import { fetchedResponse, REDIRECT_STATUSES, type Response, STATUSES_WITHOUT_BODY } from "./response.ts";
@@ -37,6 +38,7 @@ export async function fetchWith(exchange: Exchange, input: unknown, init?: Reque
   for (const name of UNSUPPORTED_OPTIONS) {
     if (init && Reflect.get(init, name)) throw new TypeError(`the option ${name} of fetch is not supported: remove it`);
   }
+  checkGlobalDispatcher();
 
   const request = input instanceof Request && !init ? input : new Request(input, init);
   const signal = signalOf(request);

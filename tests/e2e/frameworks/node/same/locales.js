@@ -13,5 +13,6 @@ console.log(new Intl.PluralRules("pl-PL").select(22), new Intl.RelativeTimeForma
 console.log(new Intl.ListFormat("en-US").format(["a", "b", "c"]), new Intl.Locale("de-latn-de").script);
 
 const words = ["b", "A", "a", "Ä", "ab", "a b", "a-b", "éa", "eb", "Straße", "strasse", "_x", "10", "9", "Z"];
+words.push("O’Brien", "Obama", "“Alpha”", "Đorđe", "€5", "$5", "a–b", "¿a", "+1", "…");
 console.log(words.toSorted((a, b) => a.localeCompare(b)).join());
 console.log(words.toSorted(new Intl.Collator("en", { numeric: true, sensitivity: "base" }).compare).join());
