@@ -83,10 +83,16 @@ fn build() -> Result<(), String> {
         println!("cargo::rerun-if-changed={}", root.join(input).display());
     }
 
-    for guest in BUNDLED
-        .iter()
-        .chain(&[COMPONENTIZE, KDF, NODE, RUBY, SHELL, "common", "io"])
-    {
+    for guest in BUNDLED.iter().chain(&[
+        COMPONENTIZE,
+        KDF,
+        NODE,
+        RUBY,
+        SHELL,
+        "common",
+        "io",
+        "modes",
+    ]) {
         println!(
             "cargo::rerun-if-changed={}",
             root.join("guests").join(guest).display()

@@ -2,6 +2,7 @@
 //!
 //! The interpreter is `guests/test/programs`. `applications` has the same with Python and JavaScript.
 mod compose;
+mod modes;
 mod volumes;
 
 use std::collections::BTreeMap;

@@ -48,6 +48,10 @@ var edits = []edit{
 	{"syscall/fs_wasip1.go", "func Read(", "func readFile("},
 	{"syscall/fs_wasip1.go", "func Write(", "func writeFile("},
 	{"syscall/fs_wasip1.go", "func Close(", "func closeFile("},
+	{"syscall/fs_wasip1.go", "func Chmod(", "func _("},
+	{"syscall/fs_wasip1.go", "func Fchmod(", "func _("},
+	{"syscall/fs_wasip1.go", "func setDefaultMode(", "func setFixedMode("},
+	{"syscall/syscall_wasip1.go", "func Umask(", "func _("},
 	{"syscall/syscall_wasip1.go", "func SetNonblock(", "func setFileNonblock("},
 	{"syscall/syscall_wasip1.go", "func (e Errno) Error(", "func (e Errno) capitalised("},
 	{"syscall/syscall_wasip1.go", "func Kill(", "func terminate("},
@@ -59,6 +63,13 @@ var edits = []edit{
 	// WASI has no addresses of IPv4 inside IPv6, so a socket for ":53" must be one for IPv4.
 	{"net/ipsock_posix.go", "\t\tp.ipv4MappedIPv6Enabled = true\n\t\treturn", "\n\t\treturn"},
 	{"crypto/x509/root*.go", "func loadSystemRoots(", "func loadRootsOfImage("},
+
+	// Files have modes.
+	{"syscall/fs_wasip1.go", "var oflags oflags", "defer BeginOpening(openmode, perm).Unlock(); var oflags oflags"},
+	{"syscall/fs_wasip1.go", "errno := path_create_directory(", "defer BeginOpening(O_CREATE, perm).Unlock(); errno := path_create_directory("},
+	{"internal/syscall/unix/at_wasip1.go", "return errnoErr(path_create_directory(", "defer syscall.BeginOpening(syscall.O_CREATE, mode).Unlock(); return errnoErr(path_create_directory("},
+	{"os/stat_wasip1.go", "fs.mode |= 0700", "fs.mode |= FileMode(fs.sys.Mode)"},
+	{"os/stat_wasip1.go", "fs.mode |= 0600", "fs.mode |= FileMode(fs.sys.Mode)"},
 
 	{"syscall/os_wasip1.go", oldExit, newExit},
 	{"syscall/fs_wasip1.go", `Getenv("PWD")`, "initialFolder()"},

@@ -5,7 +5,7 @@ type Loose = any;
 type Callback = (...values: Loose[]) => unknown;
 
 type FileKind = "file" | "directory" | "symlink" | "character";
-type FileFacts = [kind: FileKind, size: number, accessedMs: number, modifiedMs: number];
+type FileFacts = [kind: FileKind, size: number, accessedMs: number, modifiedMs: number, mode?: number];
 type Head<T> = [length: number, minorVersion: number, methodOrStatus: T, targetOrReason: string, headers: string[]];
 /** Adds bytes, or returns the digest so far if it gets none. */
 type Hasher = ((bytes: Uint8Array) => void) & (() => Uint8Array);
@@ -88,8 +88,11 @@ interface Engine {
   writeAt(fd: number, bytes: Uint8Array, position: number | undefined): void;
   fstat(fd: number): FileFacts;
   sync(fd: number): void;
-  /** Returns false if the node is too old. */
-  setMode(fd: number, mode: number): boolean;
+  setMode(fd: number, mode: number): void;
+  /** Returns false if the node is too old for modes. */
+  setMask(mask: number): boolean;
+  /** The mode argument of the next `open` or `makeFolder`. */
+  setNextMode(mode: number): void;
   truncate(fd: number, length: number): void;
   setTimes(fd: number, accessedSeconds: number, modifiedSeconds: number): void;
 

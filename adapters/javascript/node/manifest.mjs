@@ -23,6 +23,7 @@ export const PRECOMPILE = `${SUPPORT_FOLDER}/precompile.json`;
 /** The globals that carry the context of AsyncLocalStorage through an `await` and a `for await`. */
 export const CARRY = "__carry";
 export const CARRY_EACH = "__carryEach";
+export const CARRY_IN_TEXT = "__carryInText";
 
 export const TYPESCRIPT = /\.([cm]?ts|[jt]sx)$/;
 

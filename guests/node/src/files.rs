@@ -25,8 +25,8 @@ const APPEND: u32 = 0o2000;
 /// The number of WASI for a descriptor that is not open.
 const EBADF: i32 = 8;
 
-/// The kind, the size, and the times of the last access and change in milliseconds.
-type Facts = List<(&'static str, f64, f64, f64)>;
+/// The kind, the size, the times of the last access and change in milliseconds, and the mode.
+type Facts = List<(&'static str, f64, f64, f64, Option<u32>)>;
 
 thread_local! {
     static OPEN: RefCell<BTreeMap<u32, File>> = RefCell::default();
@@ -79,6 +79,13 @@ fn add_for_paths(f: &Functions<'_>) -> Result<()> {
         check(&c, fs::soft_link(target, path))
     })?;
 
+    f.add("setMask", |mask: u32| {
+        guest_modes::set_mask(mask);
+        guest_modes::has_support()
+    })?;
+    f.add("setNextMode", |c: Ctx<'_>, mode: u32| {
+        check(&c, guest_modes::set_next(mode))
+    })?;
     f.add("open", |c: Ctx<'_>, path: String, flags: u32| {
         check(&c, open(&path, flags))
     })
@@ -110,7 +117,7 @@ fn add_for_descriptors(f: &Functions<'_>) -> Result<()> {
         check(&c, with(fd, |file| file.sync_all()))
     })?;
     f.add("setMode", |c: Ctx<'_>, fd: u32, mode: u32| {
-        check(&c, with(fd, |file| file_requests::set_mode(file, mode)))
+        check(&c, with(fd, |file| guest_modes::change(file, mode)))
     })?;
     f.add("truncate", |c: Ctx<'_>, fd: u32, length: u64| {
         check(&c, with(fd, |file| file.set_len(length)))
@@ -248,6 +255,7 @@ fn facts(metadata: Metadata) -> Facts {
         metadata.len() as f64,
         ms(metadata.accessed()),
         ms(metadata.modified()),
+        guest_modes::of(&metadata),
     ))
 }
 

@@ -64,7 +64,23 @@ impl System for Task {
     }
 
     fn copy(&mut self, from: &str, to: &str) -> io::Result<()> {
-        io::copy(&mut File::open(from)?, &mut File::create(to)?).map(drop)
+        let mut original = File::open(from)?;
+        if let Some(mode) = guest_modes::of(&original.metadata()?) {
+            guest_modes::set_next(mode)?;
+        }
+        io::copy(&mut original, &mut File::create(to)?).map(drop)
+    }
+
+    fn mode(&self, path: &str) -> io::Result<Option<u32>> {
+        Ok(guest_modes::of(&fs::metadata(path)?))
+    }
+
+    fn set_mode(&mut self, path: &str, mode: u32) -> io::Result<()> {
+        guest_modes::change(&File::open(path)?, mode)
+    }
+
+    fn set_mask(&mut self, mask: u32) {
+        guest_modes::set_mask(mask);
     }
 
     fn rename(&mut self, from: &str, to: &str) -> bool {

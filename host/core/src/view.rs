@@ -196,6 +196,9 @@ pub struct NodeEndpoint {
     /// Whether the availability of the node is `drain`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_drained: bool,
+    /// Whether the cluster has version 0.6, so that the node may send new modes of files to the copies of a volume.
+    #[serde(default)]
+    pub copies_modes: bool,
 }
 
 /// The difference between a view and a later one: the rows to put and the rows to drop. A complete

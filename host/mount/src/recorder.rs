@@ -87,7 +87,7 @@ pub enum Effect<'a> {
         offset: Option<u64>,
         count: u64,
     },
-    /// The length or the times of an open file or folder have changed.
+    /// The length, the times or the mode of an open file or folder have changed.
     Changed(&'a File),
     /// The times of an entry have changed, or those of the target if it is a symbolic link.
     Touched(Entry<'a>),

@@ -97,6 +97,7 @@ pub fn view(routes: &Routes) -> Arc<NodeView> {
             task_addresses: Some(addresses),
             answers_routes: true,
             is_drained: false,
+            copies_modes: false,
         };
         nodes.insert(id, Arc::new(node));
     }

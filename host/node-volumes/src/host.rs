@@ -30,6 +30,11 @@ pub trait Host: Send + Sync + 'static {
         Err(io::ErrorKind::Unsupported.into())
     }
 
+    /// Whether all nodes know the record for a new mode.
+    fn copies_modes(&self) -> bool {
+        true
+    }
+
     /// The time that users see.
     fn wall_time(&self) -> Timestamp;
 

@@ -73,6 +73,11 @@ pub enum Record {
         id: FileId,
         times: Times,
     },
+    /// Since version 0.6.
+    SetMode {
+        id: FileId,
+        mode: u32,
+    },
 }
 
 pub fn encode(records: &[Record]) -> Blob {

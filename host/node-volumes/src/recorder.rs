@@ -15,7 +15,7 @@ use parking_lot::{RwLockReadGuard, RwLockWriteGuard};
 use tracing::warn;
 
 use crate::disk::{Disk, Status, start_writeback, status_of_file};
-use crate::host::blocking;
+use crate::host::{Host, blocking};
 use crate::lead::{Folder, Lead, is_loss, lost_file};
 use crate::record::{FileId, Kind, Place, ROOT, Record, invalid};
 use crate::tree::LastLink;
@@ -39,6 +39,7 @@ enum Change<'a> {
 /// The records of one change. The tree has each as soon as it is added.
 struct Records<'a> {
     disk: &'a dyn Disk,
+    host: &'a dyn Host,
     folder: &'a mut Folder,
     list: Vec<Record>,
 }
@@ -181,6 +182,7 @@ impl Change<'_> {
 
         let mut records = Records {
             disk: &*lead.disk,
+            host: &*lead.host,
             folder,
             list: Vec::new(),
         };
@@ -360,17 +362,20 @@ impl Records<'_> {
         Ok(())
     }
 
-    /// Records the length and the times, if they have changed.
+    /// Records the length, the times and the mode, if they have changed.
     fn update(&mut self, id: FileId, status: &Status) -> io::Result<()> {
         let node = self.folder.tree.node(id).ok_or_else(unknown)?;
-        let (length, times) = (status.length, status.times);
-        let has_new_times = node.times != times;
+        let (length, times, mode) = (status.length, status.times, status.mode);
+        let (has_new_times, has_new_mode) = (node.times != times, node.mode != mode);
 
         if node.kind == Kind::File && node.length != length {
             self.add(Record::SetLength { id, length })?;
         }
         if has_new_times {
             self.add(Record::SetTimes { id, times })?;
+        }
+        if has_new_mode && self.host.copies_modes() {
+            self.add(Record::SetMode { id, mode })?;
         }
         Ok(())
     }

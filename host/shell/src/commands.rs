@@ -4,6 +4,7 @@ mod env_files;
 mod files;
 mod filters;
 mod launchers;
+mod modes;
 mod node;
 mod nodemon;
 mod npm;
@@ -18,6 +19,7 @@ mod waits;
 
 use crate::Refusal;
 use crate::run::{Place, Ran, Shell};
+pub use modes::{MASK_VARIABLE, USUAL_MASK};
 pub use test::extended_test;
 pub use text::is_utc;
 pub use users::{manages_users, user_id};
@@ -67,6 +69,7 @@ fn find(name: &str) -> Option<Utility> {
         launchers::find,
         filters::find,
         files::find,
+        modes::find,
         search::find,
         sed::find,
         supervisor::find,

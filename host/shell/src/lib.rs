@@ -25,6 +25,7 @@ mod system;
 #[cfg(test)]
 mod tests;
 
+pub use commands::USUAL_MASK;
 pub use commands::is_utc;
 pub use package::Package;
 pub use process::Process;

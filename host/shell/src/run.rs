@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use minicloud_keys::{Obstacle, SKIP_VARIABLE};
 
+use crate::commands::USUAL_MASK;
 use crate::limits::NESTING_MAX;
 use crate::syntax::{Chain, Command, Condition, Kind, List, Pipeline};
 use crate::{FileKind, Refusal, System, parse, path};
@@ -56,6 +57,8 @@ pub(crate) struct State {
     pub is_bash: bool,
     /// The argument of `gosu` or `su`, such as `app` or `911:911`. Without it, the script runs as root.
     pub user: Option<String>,
+    /// That of `umask`. A subshell without one inherits it.
+    pub mask: Option<u32>,
     pub status: u8,
     pub exit_trap: Option<String>,
 }
@@ -202,6 +205,7 @@ impl<'a> Shell<'a> {
             self.streams.clone(),
         );
         self.state.exit_trap = None;
+        self.state.mask = self.state.mask.or(outer.0.mask);
         let mut code = ended(run(self));
 
         if let (Ok(status), Some(trap)) = (&code, self.state.exit_trap.take()) {
@@ -209,6 +213,9 @@ impl<'a> Shell<'a> {
             if let Err(flow) = self.evaluate(&trap, "trap", Place::Inner) {
                 code = ended(Err(flow));
             }
+        }
+        if self.state.mask != outer.0.mask {
+            self.system.set_mask(outer.0.mask());
         }
         (self.state, self.streams) = outer;
         code
@@ -343,6 +350,10 @@ impl State {
         let mut env = self.variables.clone();
         env.retain(|name, _| self.exported.contains(name));
         env
+    }
+
+    pub fn mask(&self) -> u32 {
+        self.mask.unwrap_or(USUAL_MASK)
     }
 
     pub fn has_option(&self, letter: char) -> bool {

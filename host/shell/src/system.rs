@@ -18,11 +18,22 @@ pub trait System {
     fn create_folder(&mut self, path: &str) -> io::Result<()>;
     /// Removes a file or an empty folder.
     fn remove(&mut self, path: &str) -> io::Result<()>;
+    /// A new file gets the mode of the original, within the mask.
     fn copy(&mut self, from: &str, to: &str) -> io::Result<()>;
     /// Moves a file or a folder in one step. Returns whether that was possible.
     fn rename(&mut self, _from: &str, _to: &str) -> bool {
         false
     }
+
+    /// Returns `None` where files have no modes, as in a build.
+    fn mode(&self, _path: &str) -> io::Result<Option<u32>> {
+        Ok(None)
+    }
+    fn set_mode(&mut self, _path: &str, _mode: u32) -> io::Result<()> {
+        Ok(())
+    }
+    /// As `umask`, for the files that the shell creates.
+    fn set_mask(&mut self, _mask: u32) {}
 
     fn print(&mut self, target: Target, data: &[u8]);
     /// Reads a line of standard input, with its line break. It is empty at the end.
@@ -144,6 +155,9 @@ impl fmt::Display for Refusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Refusal::Program(name) => write!(f, "the program '{name}' cannot run in WebAssembly"),
+            Refusal::Usage(name, command) if name == command => {
+                write!(f, "minicloud's '{name}' needs other arguments")
+            }
             Refusal::Usage(name, command) => {
                 write!(f, "minicloud's '{name}' does not support '{command}'")
             }

@@ -159,18 +159,22 @@ fn files_have_their_modes_and_a_full_disk_its_code() {
          fs.mkdirSync('a/b', { recursive: true, mode: 0o700 });
          fs.appendFileSync('script', '');
          fs.chmodSync('script', '750');
+         fs.copyFileSync('key', 'copy');
+         fs.cpSync('a', 'again', { recursive: true });
+         console.log(process.umask(), ['key', 'a', 'script'].map((it) => fs.statSync(it).mode));
          fs.createWriteStream('stream', { mode: 0o640 }).end(() => (process.umask(0o077), fs.writeFileSync('masked', '')));",
     );
     shop.ok("build -t app .");
 
-    shop.shell("umask 022; mkdir ../native ../task; node modes.js ../native");
+    let native = shop.shell("umask 027; mkdir ../native ../task; node modes.js ../native");
     let mounted = crate::support::quote(format!(
         "type=bind,source={},target=/out",
         shop.folder.with_file_name("task").display()
     ));
-    shop.ok(&format!(
-        "run --rm --mount {mounted} app node modes.js /out"
+    let own = shop.ok(&format!(
+        "run --rm --mount {mounted} app sh -c 'umask 027; node modes.js /out'"
     ));
+    assert_eq!(own.trim(), native.trim());
     let modes = |folder: &str| shop.shell(&format!("cd ../{folder}; stat -c '%n %a' * a/b"));
     assert_eq!(modes("task"), modes("native"));
 
@@ -315,6 +319,17 @@ fn a_server_is_updated_under_load_and_wakes() {
         shop.ok("service ps shop_web").contains("Sleeping")
     });
     assert_eq!(visitor.get("shop.localhost/b"), "/b of two");
+
+    assert!(!shop.ok("service logs shop_web").contains("asleep"));
+    visitor.get("shop.localhost/later");
+    wait_until("the report of the timer", || {
+        let log = shop.ok("service logs shop_web");
+        log.contains("falls asleep with timers left")
+    });
+    wait_until("the explanation", || {
+        let why = shop.command("why shop_web").output().unwrap();
+        String::from_utf8_lossy(&why.stdout).contains("fell asleep with timers left")
+    });
 }
 
 #[test]
@@ -397,7 +412,11 @@ fn a_client_checks_a_tls_server_and_accepts_its_abrupt_end() {
 
     let with = |option: &str| format!("{client} authority.txt '{option}'");
     shop.ok(&with("checkServerIdentity: (host, it) => require(`tls`).checkServerIdentity(host, it), ciphers: `HIGH:!MD5`"));
+    let suites = "`ECDSA RSA`.split(` `).flatMap((a) => [`AES128-GCM-SHA256`, `AES256-GCM-SHA384`, `CHACHA20-POLY1305`] \
+        .map((b) => `ECDHE-${a}-${b}`)).join(`:`)";
+    shop.ok(&with(&format!("ciphers: {suites} + `:AES128-SHA`")));
     for (option, message) in [
+        ("ciphers: `ECDHE-RSA-AES256-GCM-SHA384`", "option ciphers"),
         (
             "checkServerIdentity: () => new Error(`a stranger`)",
             "a stranger",
@@ -444,4 +463,40 @@ fn fetch_checks_a_tls_server_and_keeps_its_connection() {
     let printed = shop.ok(&format!("run --egress-ca authority.txt {client}"));
     assert_contains(&printed, "1 on 1\n3000000 on 1\n2 on 1\nterminated");
     assert_contains(&shop.refused(&format!("run {client}")), "certificate");
+}
+
+#[test]
+#[ignore = "compiles an interpreter; cargo xtask test --full runs it"]
+fn a_dispatcher_or_a_zone_file_that_would_be_ignored_is_an_error() {
+    let Some(shop) = project() else { return };
+    shop.write("package.json", r#"{"dependencies": {"undici": "6"}}"#);
+    shop.write(
+        "client.js",
+        "const { Agent, ProxyAgent, setGlobalDispatcher } = require('undici');
+         if (process.argv[2]) setGlobalDispatcher(eval(process.argv[2]));
+         const server = require('http').createServer((_, response) => response.end('direct'));
+         server.listen(80, async () => (console.log(await (await fetch('http://localhost')).text()), process.exit()));",
+    );
+    shop.ok("build -t app .");
+
+    let with = |dispatcher: &str| format!("run --rm app node client.js '{dispatcher}'");
+    for harmless in ["", "new Agent({ connect: { timeout: 1e4 } })"] {
+        assert_contains(&shop.ok(&with(harmless)), "direct");
+    }
+    for other in [
+        "new ProxyAgent(`http://localhost:1`)",
+        "new Agent({ connect: { ca: `own` } })",
+    ] {
+        assert_contains(&shop.refused(&with(other)), "global dispatcher");
+    }
+
+    shop.write("zone", "TZif2\nJST-9\n");
+    let zone = shop.folder.join("zone");
+    let mount = crate::support::quote(format!(
+        "type=bind,source={},target=/etc/localtime",
+        zone.display()
+    ));
+    let running = |flags: &str| format!("run --rm {flags} --mount {mount} app node -e 0");
+    assert_contains(&shop.refused(&running("")), "set TZ");
+    shop.ok(&running("-e TZ=Asia/Tokyo"));
 }

@@ -95,12 +95,15 @@ fn a_script_prints_the_same() {
     let own = shop.ok("run --rm -e LOGURU_LEVEL=WARNING app python same.py variables");
     assert_eq!(own, "== variables\nWARNING\nERROR\n");
 
-    let modes = "python private.py /data";
-    shop.shell(&format!("mkdir native own; {python} private.py native"));
-    shop.ok(&format!(
+    let modes = "sh -c 'umask 027; python private.py /data'";
+    let native = shop.shell(&format!(
+        "mkdir native own; umask 027; {python} private.py native"
+    ));
+    let own = shop.ok(&format!(
         "run --rm {} app {modes}",
         bind(&shop, "own", "/data")
     ));
+    assert_eq!(own.trim(), native.trim());
     let list = |folder: &str| shop.shell(&format!("cd {folder}; stat -c '%n %a' *"));
     assert_eq!(list("own"), list("native"));
     let read_only = bind(&shop, "own", "/data,readonly");
@@ -136,6 +139,22 @@ fn tasks_share_their_locks_and_no_random_values() {
     });
     assert_eq!(shop.shell("cat data/count"), "0080");
 
+    // A program of the machine has the second byte.
+    let holding = "import fcntl, time; file = open('data/count', 'r+'); fcntl.lockf(file, fcntl.LOCK_EX, 1, 1); \
+        open('locked', 'w'); time.sleep(600)";
+    let mut holder = Command::new("python3");
+    holder.args(["-c", holding]).current_dir(&shop.folder);
+    let _holder = Background::start(holder);
+    wait_until("the lock", || shop.folder.join("locked").exists());
+    let locking = |start: u32| {
+        let code = format!("import fcntl; fcntl.lockf(open('/data/count', 'r+'), 6, 1, {start})");
+        let data = bind(&shop, "data", "/data");
+        format!("run --rm {data} app python -c {}", quote(code))
+    };
+    shop.ok(&locking(0));
+    assert_contains(&shop.refused(&locking(1)), "BlockingIOError");
+    assert_contains(&shop.refused("run --rm app python -O -c 0"), "'python:-O'");
+
     let hiding =
         "import threading\ntry: threading.Timer(1, print).start()\nexcept RuntimeError: pass";
     let log = shop.ok(&format!("run --rm app python -c {}", quote(hiding)));
@@ -161,6 +180,11 @@ fn asgi_requests_share_the_memory_and_no_thread_local_values() {
     assert_eq!(get(found, "/count"), "10");
     shop.ok("service update --force web-8002");
     wait_for_log(&shop, 8002, "the application has shut down");
+
+    shop.ok("service update --idle-timeout 1s web-8002");
+    assert!(!shop.ok("service logs web-8002").contains("asleep"));
+    get(found, "/later");
+    wait_for_log(&shop, 8002, "falls asleep with tasks of asyncio left");
 
     assert_contains(&shop.refused("run --rm --instances 2 app"), "'asgi:tasks'");
 }
@@ -198,6 +222,14 @@ fn an_instance_is_a_process_of_gunicorn() {
     let expected = "request\nrequest\nexit\nrequest\nexit\n";
     wait_until(expected, || shop.shell("cat data/journal") == expected);
     assert_eq!(http(address, &"/a".repeat(50)).unwrap().0, 400);
+
+    let hooked = serve(
+        &shop,
+        8008,
+        "",
+        "gunicorn -b :80 -w 2 -c rates.py worker:app",
+    );
+    assert_eq!(get_ten(hooked, "/?seconds=0.1"), ["loaded"; 10]);
 
     // The timeout of the service comes before that of its command.
     let hasty = "gunicorn -b :80 --timeout 1 worker:app";

@@ -113,6 +113,11 @@ fn a_program_prints_what_it_prints_on_linux() {
         "does not support TZ",
     );
 
+    assert_contains(
+        &shop.refused("run --rm app ruby -e 'ENV.update(\"TZ\" => \"Asia/Tokyo\")'"),
+        "does not support TZ",
+    );
+
     let trust = |settings: &str| {
         let context = "c = OpenSSL::SSL::SSLContext.new";
         format!("run --rm app ruby -ropenssl -e '{context}; c.set_params({settings}); p c.trust'")
@@ -121,6 +126,9 @@ fn a_program_prints_what_it_prints_on_linux() {
         &shop.ok(&trust("min_version: :TLS1_2, ciphers: \"HIGH:!MD5\"")),
         "node",
     );
+    shop.ok(&trust(
+        "ciphers: [*c.class::SUITES, \"AES128-SHA\"].join(\":\")",
+    ));
     for (command, message) in [
         (
             trust("min_version: OpenSSL::SSL::TLS1_3_VERSION"),

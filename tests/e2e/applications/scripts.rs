@@ -101,7 +101,10 @@ fn one_image_is_server_worker_and_command() {
         "src/migrate.ts failed: Error: no such table",
     );
     shop.replace("compose.yml", "npm start", "sh -c 'psql && npm start'");
-    assert_contains(&shop.refused("compose up -d"), "support 'psql'");
+    assert_contains(
+        &shop.refused("compose up -d"),
+        "'psql' needs other arguments",
+    );
     assert_eq!(node.http(8000, "/"), Some(page));
 }
 

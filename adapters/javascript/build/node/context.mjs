@@ -1,8 +1,8 @@
-// Changes each `await`, so that AsyncLocalStorage keeps its store.
+// Changes each `await`, and the text of each `eval`, so that AsyncLocalStorage keeps its store.
 
 import { parse } from "acorn";
 import { simple } from "acorn-walk";
-import { CARRY, CARRY_EACH } from "../../node/manifest.mjs";
+import { CARRY, CARRY_EACH, CARRY_IN_TEXT } from "../../node/manifest.mjs";
 
 /**
  * Returns nothing if the code needs no change. All lines keep their numbers.
@@ -10,7 +10,7 @@ import { CARRY, CARRY_EACH } from "../../node/manifest.mjs";
  * @param {string} code
  */
 export function carryContext(code) {
-  const program = /\bawait\b/.test(code) && (parseAs(code, "module") ?? parseAs(code, "script"));
+  const program = /\b(await\b|eval\s*[()])/.test(code) && (parseAs(code, "module") ?? parseAs(code, "script"));
   if (!program) return undefined;
 
   /** @type {[number, string][]} */
@@ -20,6 +20,11 @@ export function carryContext(code) {
   simple(program, {
     AwaitExpression: ({ start, end }) => wrap(CARRY, start + "await".length, end),
     ForOfStatement: (loop) => loop.await && wrap(CARRY_EACH, loop.right.start, loop.right.end),
+    CallExpression: ({ callee, arguments: [text] }) => {
+      const called = callee.type === "SequenceExpression" ? callee.expressions.at(-1) : callee;
+      const isEval = called?.type === "Identifier" && called.name === "eval";
+      if (isEval && text && text.type !== "SpreadElement") wrap(CARRY_IN_TEXT, text.start, text.end);
+    },
   });
 
   let [changed, done] = ["", 0];

@@ -2,6 +2,7 @@
 
 import { builtin } from "./builtins.ts";
 import { engine } from "./engine.ts";
+import { manifest } from "./files.ts";
 
 /** An example of each kind. The first has the constructor `Function`. */
 const FUNCTIONS = "[function () {}, function* () {}, async function () {}, async function* () {}]";
@@ -33,4 +34,10 @@ export function carryInDynamicFunctions(): void {
     const changed = builtin("internal/carry").carryContext(head + body + tail);
     return changed ? values.with(-1, changed.slice(head.length, -tail.length)) : values;
   });
+}
+
+/** The same for the text of `eval`, or of a script of node:vm. */
+export function carryInText<T>(text: T): T {
+  if (!manifest.carriesContext || typeof text !== "string" || !/\bawait\b/.test(text)) return text;
+  return builtin("internal/carry").carryContext(text) ?? text;
 }

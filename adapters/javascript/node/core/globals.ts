@@ -2,7 +2,8 @@
 
 import { replaceLocaleMethods } from "../../runtime/locale-methods.ts";
 import { createConsole } from "../../runtime/web/console.ts";
-import { CARRY, CARRY_EACH } from "../manifest.mjs";
+import { CARRY, CARRY_EACH, CARRY_IN_TEXT } from "../manifest.mjs";
+import { carryInText } from "./dynamic-code.ts";
 import { Buffer } from "./buffer.ts";
 import { builtin, lazily } from "./builtins.ts";
 import { engine } from "./engine.ts";
@@ -77,7 +78,11 @@ for (const [timer, name] of [
     get: () => builtin("timers/promises")[name],
   });
 }
-Object.defineProperties(globalThis, { [CARRY]: { value: carry }, [CARRY_EACH]: { value: carryEach } });
+Object.defineProperties(globalThis, {
+  [CARRY]: { value: carry },
+  [CARRY_EACH]: { value: carryEach },
+  [CARRY_IN_TEXT]: { value: carryInText },
+});
 
 replaceLocaleMethods(
   (type, method, receiver, values) => builtin("internal/intl").formats[type](receiver, method, values),

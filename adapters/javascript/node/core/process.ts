@@ -15,7 +15,6 @@ const EXECUTABLE = "/usr/local/bin/node";
 
 const startMs = engine.now();
 let isExiting = false;
-let mask = 0o022;
 
 const env = new Proxy(Object.fromEntries(engine.environment()), {
   set(variables, name, value) {
@@ -27,6 +26,10 @@ const env = new Proxy(Object.fromEntries(engine.environment()), {
     return Reflect.deleteProperty(variables, name);
   },
 });
+
+let mask = parseInt(env.MINICLOUD_UMASK ?? "22", 8);
+delete env.MINICLOUD_UMASK;
+export const hasModes = engine.setMask(mask);
 
 export const process: Loose = Object.assign(new EventEmitter(), {
   title: "node",
@@ -106,6 +109,7 @@ function emitWarning(warning: string | Error, options?: Loose): void {
 function umask(next: number | string = mask): number {
   const previous = mask;
   mask = (typeof next === "string" ? parseInt(next, 8) : next) & 0o777;
+  if (mask !== previous) engine.setMask(mask);
   return previous;
 }
 

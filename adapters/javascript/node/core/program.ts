@@ -111,6 +111,9 @@ function end(): void {
 }
 
 function stop(): void {
+  // The node passes this on only if the task is falling asleep.
+  if (hasHeldTimers()) engine.writeAt(2, engine.encodeUtf8("minicloud: the program stops with timers\n"), undefined);
+
   const { stopEvent } = lifecycle;
   if (process.emit(stopEvent, stopEvent === "message" ? "shutdown" : stopEvent)) return;
   Promise.all(Array.from(lifecycle.drains, (drain) => drain())).then(() => engine.exit(exitCodeOf(stopEvent)));

@@ -8,10 +8,14 @@ const FIELDS =
 /** The parts of a list of ciphers that exclude none of the node's. Many programs ask for SSLv3 to reach old servers. */
 const LOOSE_CIPHERS =
   /^(ALL|DEFAULT|HIGH|MEDIUM|SSLv3|@STRENGTH|(DEFAULT)?@SECLEVEL=[0-2]|[!-](a?NULL|eNULL|ADH|EXP(ORT)?|LOW|MD5|RC4|3?DES|PSK|SRP|CAMELLIA)|)$/;
+/** Those of the node for TLS 1.2. */
+const SUITES = ["ECDSA", "RSA"].flatMap((signature) =>
+  ["AES128-GCM-SHA256", "AES256-GCM-SHA384", "CHACHA20-POLY1305"].map((cipher) => `ECDHE-${signature}-${cipher}`),
+);
 const NO_TLS_1_2 = 1 << 27;
 
 const IS_STRICTER: Record<string, (value: Loose) => boolean> = {
-  ciphers: (list) => !`${list}`.split(/[:, ]/).every((it) => LOOSE_CIPHERS.test(it)),
+  ciphers: (list) => !allowsAllSuites(`${list}`.split(/[:, ]/)),
   crl: (lists) => lists.length > 0,
   ecdhCurve: (name) => name !== "auto",
   minVersion: (name) => name === "TLSv1.3",
@@ -61,6 +65,12 @@ export function runOwnCheck(check: Callback, name: string): unknown {
   } catch (error) {
     return error;
   }
+}
+
+/** If a list names all suites of the node, further suites do not matter. */
+function allowsAllSuites(parts: string[]): boolean {
+  const namesAll = SUITES.every((suite) => parts.includes(suite));
+  return parts.every((part) => LOOSE_CIPHERS.test(part) || (namesAll && /^\w[\w+-]*$/.test(part)));
 }
 
 function unreadable(): never {

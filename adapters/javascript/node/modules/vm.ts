@@ -3,7 +3,16 @@
 // The global object of a context has an accessor for each property of its sandbox, and inherits those that the sandbox
 // gets later. A global that a script adds reaches the sandbox when that script ends.
 
-import { coded, correctDates, engine, interceptFunctions, outOfRange, unavailable } from "../core/index.ts";
+import {
+  carryInText,
+  coded,
+  correctDates,
+  engine,
+  interceptFunctions,
+  outOfRange,
+  unavailable,
+} from "../core/index.ts";
+import { CARRY, CARRY_EACH, CARRY_IN_TEXT } from "../manifest.mjs";
 
 interface Realm {
   evaluate: Engine["evaluate"];
@@ -45,6 +54,11 @@ function createContext(sandbox: Loose = {}, options?: Loose): object {
   const evaluate = engine.newRealm();
   const global = evaluate("globalThis", "");
   correctDates(global);
+  for (const name of [CARRY, CARRY_EACH, CARRY_IN_TEXT]) {
+    // A function from outside would give the context a constructor that compiles texts.
+    const wrap = evaluate("(call) => (value) => call(value)", "");
+    Object.defineProperty(global, name, { value: wrap(Reflect.get(globalThis, name)) });
+  }
   if ((options?.codeGeneration ?? options?.contextCodeGeneration)?.strings === false) forbidStrings(evaluate);
   if (sandbox === DONT_CONTEXTIFY) sandbox = global;
   else Object.setPrototypeOf(global, sandbox);
@@ -65,7 +79,7 @@ function runInThisContext(code: string, options?: Loose): unknown {
 }
 
 function run(evaluate: Engine["evaluate"], code: string, options?: Loose): unknown {
-  const [start, timeout] = [(): unknown => evaluate(`${code}`, nameIn(options)), options?.timeout];
+  const [start, timeout] = [(): unknown => evaluate(carryInText(`${code}`), nameIn(options)), options?.timeout];
   if (timeout === undefined) return start();
   if (timeout >>> 0 !== timeout || timeout === 0) throw outOfRange("options.timeout", "a positive integer", timeout);
   return engine.within(timeout, start);

@@ -1,4 +1,4 @@
-"""The module `fcntl`. Its locks are those of `flock` on the node, so they hold between instances, tasks and programs."""
+"""The module `fcntl`. Its locks are those of Linux on the node, so they hold between instances, tasks and programs."""
 
 import errno
 import os
@@ -10,6 +10,7 @@ from . import file_requests, lifecycle, polling, system
 # The values of Linux.
 CONSTANTS = {"LOCK_SH": 1, "LOCK_EX": 2, "LOCK_NB": 4, "LOCK_UN": 8, "FD_CLOEXEC": 1}
 CONSTANTS |= {"F_DUPFD": 0, "F_GETFD": 1, "F_SETFD": 2, "F_GETFL": 3, "F_SETFL": 4}
+RANGE_KINDS = {CONSTANTS["LOCK_SH"]: 1, CONSTANTS["LOCK_EX"]: 2, CONSTANTS["LOCK_UN"]: 3}
 # The node never waits for a lock, so a blocking call asks again after this time.
 RETRY_SECONDS = 0.005
 
@@ -22,12 +23,15 @@ def install() -> None:
 
 
 def flock(file: Any, operation: int, /) -> None:
-    descriptor, kind = polling.number_of(file), operation & ~CONSTANTS["LOCK_NB"]
+    lock(polling.number_of(file), operation, file_requests.LOCK, operation & ~CONSTANTS["LOCK_NB"])
+
+
+def lock(descriptor: int, operation: int, request: int, argument: int) -> None:
     while True:
         try:
-            return file_requests.send(descriptor, file_requests.LOCK, kind)
+            return file_requests.send(descriptor, request, argument)
         except BlockingIOError:
-            if operation != kind:
+            if operation & CONSTANTS["LOCK_NB"]:
                 raise
         except OSError as error:
             if error.errno not in (errno.ENOLCK, errno.ENOSYS):
@@ -41,18 +45,22 @@ def flock(file: Any, operation: int, /) -> None:
 
 
 def lockf(file: Any, operation: int, length: int = 0, start: int = 0, whence: int = 0, /) -> None:
-    if start or whence or length not in (0, 1):
-        refuse("lockf for a part of a file")
-
     descriptor = polling.number_of(file)
+    if whence:
+        start += os.fstat(descriptor).st_size if whence == os.SEEK_END else os.lseek(descriptor, 0, os.SEEK_CUR)
+    start, length = start + min(length, 0), abs(length)
+    kind = RANGE_KINDS.get(operation & ~CONSTANTS["LOCK_NB"])
+    if kind is None or not 0 <= start < file_requests.RANGE:
+        raise OSError(errno.EINVAL, os.strerror(errno.EINVAL))
+
     inode = os.fstat(descriptor).st_ino
     try:
         holder = holders[inode] if os.fstat(holders[inode]).st_ino == inode else descriptor
     except (KeyError, OSError):
         holder = descriptor
-    flock(holder, operation)
+    lock(holder, operation, file_requests.PROBE + kind * file_requests.RANGE + start, length)
     holders[inode] = holder
-    if operation & CONSTANTS["LOCK_UN"]:
+    if operation & CONSTANTS["LOCK_UN"] and not (start or length):
         del holders[inode]
 
 

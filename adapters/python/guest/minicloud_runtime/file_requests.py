@@ -1,4 +1,4 @@
-"""File locks and modes, which WASI lacks. The node takes them as advice with a special offset.
+"""File locks and free space, which WASI lacks. The node takes them as advice with a special offset.
 
 `host/engine/src/guest/capability/files/requests.rs` is the other side.
 """
@@ -8,12 +8,13 @@ import functools
 import os
 
 PROBE = 1 << 62
-LOCK, MODE, SPACE = PROBE + 1, PROBE + 2, PROBE + 3
+LOCK, SPACE = PROBE + 1, PROBE + 3
+RANGE = 1 << 58
 
 
 def send(descriptor: int, request: int, argument: int) -> None:
     if not has_support():
-        raise OSError(errno.ENOSYS, "file locks and modes need minicloud 0.6: upgrade this node")
+        raise OSError(errno.ENOSYS, "file locks need minicloud 0.6: upgrade this node")
     os.posix_fadvise(descriptor, request, argument, os.POSIX_FADV_NORMAL)
 
 

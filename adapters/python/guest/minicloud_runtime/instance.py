@@ -13,7 +13,7 @@ from typing import Any
 import wit_world
 from wit_world.imports import environment
 
-from . import clock, finalizer, imports, library, lifecycle, output, zone
+from . import clock, finalizer, imports, library, lifecycle, modes, output, zone
 from .exchange import ClientDisconnected, Exchange
 from .programs import commands, ending, installed, serving
 
@@ -83,6 +83,7 @@ def resume() -> None:
     finalizer.restore()
     output.resume()
     lifecycle.resume()
+    modes.resume()
     imports.has_cache = True
     clock.resume()
     vars(logging).update(_startTime=time.time_ns())

@@ -14,7 +14,6 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from . import modes
 from .archive import Archive, error
 
 STANDARD = "/python"
@@ -54,8 +53,6 @@ class Switch:
             path = os.path.normpath(path)
             if "/" + path.split("/")[1] in ROOTS:
                 return self.replacement(path, *arguments[1:], **options)
-        if self.replacement is open_file and len(arguments) < 8 and modes.mask != modes.USUAL_MASK:
-            options = {"opener": lambda name, flags: os.open(name, flags, 0o666)} | options
         return self.__wrapped__(*arguments, **options)
 
 

@@ -1,25 +1,61 @@
-"""The modes of files and folders. The node applies them, but always leaves its own user the right to read and write."""
+"""The modes of files and folders. The node applies them, but always leaves its own user the right to read and write.
 
-import errno
+They travel in the times of a file. `host/engine/src/guest/capability/files/modes.rs` describes that.
+"""
+
+import gc
 import os
+from collections.abc import Callable
 from typing import Any
 
-from . import appending, file_requests, lifecycle
+from . import appending, lifecycle
 
-# What the node gives to new files anyway.
-USUAL_MASK = 0o022
+MASK = 9_000_000_000
+NEXT, CHANGE = MASK + 1, MASK + 2
+# For requests that concern no file.
+NO_FILE = "/dev/null"
 
 system = dict(vars(os))
-mask = USUAL_MASK
+mask = 0o022
+# False during the build, and on a node older than 0.6.
+has_support = False
 
 
 def install() -> None:
     # Like functions in C, these must not become methods when a class refers to them.
     functions: dict[str, Any] = {"open": open_file, "mkdir": mkdir, "chmod": chmod, "fchmod": chmod, "umask": umask}
+    functions["fstat"] = reporting(os.fstat)
     for name, function in functions.items():
         vars(os)[name] = staticmethod(function)
         if system.get(name) in os.supports_dir_fd:
             os.supports_dir_fd.add(vars(os)[name])
+
+    # These are switches of `library`, to which other modules refer already.
+    for switch in (os.stat, os.lstat):
+        vars(switch)["__wrapped__"] = reporting(vars(switch)["__wrapped__"])
+    gc.get_referents(vars(os.DirEntry))[0]["stat"] = reporting(vars(os.DirEntry)["stat"])
+
+
+def resume() -> None:
+    global has_support, mask
+    mask = int(os.environ.pop("MINICLOUD_UMASK", "22"), 8)
+    try:
+        os.utime(NO_FILE, (MASK, mask))
+        has_support = True
+    except OSError:
+        has_support = False
+
+
+def reporting(function: Callable[..., os.stat_result]) -> Callable[..., os.stat_result]:
+    def stat(*arguments: Any, **options: Any) -> os.stat_result:
+        found = function(*arguments, **options)
+        if not has_support:
+            return found
+        reduced: Any = found.__reduce__()
+        (mode, *others), named = reduced[1]
+        return os.stat_result((mode & ~0o777 | found.st_ctime_ns % 1000, *others), named)
+
+    return stat
 
 
 def open_file(path: Any, flags: int, mode: int = 0o777, *, dir_fd: int | None = None) -> int:
@@ -27,54 +63,37 @@ def open_file(path: Any, flags: int, mode: int = 0o777, *, dir_fd: int | None = 
     if not flags & vars(os)["O_ACCMODE"]:
         flags |= os.O_RDONLY
 
-    is_new = flags & os.O_CREAT and is_private(mode) and (flags & os.O_EXCL or not exists(path, dir_fd))
+    path = os.fspath(path)
+    if flags & os.O_CREAT and mode != 0o666:
+        send(NO_FILE, NEXT, mode)
     descriptor: int = system["open"](path, flags, mode, dir_fd=dir_fd)
     appending.note_open(descriptor, flags)
-    if is_new:
-        try:
-            chmod(descriptor, mode & ~mask)
-        except OSError:
-            os.close(descriptor)
-            raise
     return descriptor
 
 
 def mkdir(path: Any, mode: int = 0o777, *, dir_fd: int | None = None) -> None:
+    path = os.fspath(path)
+    if mode != 0o777:
+        send(NO_FILE, NEXT, mode)
     system["mkdir"](path, mode, dir_fd=dir_fd)
-    if is_private(mode):
-        chmod(path, mode & ~mask, dir_fd=dir_fd)
-
-
-def is_private(mode: int) -> bool:
-    """Returns whether a new file must be closed to somebody who could otherwise read it."""
-    return bool(lifecycle.role) and (mode & ~mask & 0o044) != 0o044
-
-
-def exists(path: Any, folder: int | None) -> bool:
-    try:
-        os.stat(path, dir_fd=folder)
-    except OSError:
-        return False
-    return True
 
 
 def chmod(path: Any, mode: int, *, dir_fd: int | None = None, follow_symlinks: bool = True) -> None:
-    descriptor = path if isinstance(path, int) else system["open"](path, os.O_RDONLY, dir_fd=dir_fd)
-    try:
-        # `stat` reports no modes, so a program that copies or extends one passes none of the owner's bits.
-        if lifecycle.role and mode & 0o400:
-            file_requests.send(descriptor, file_requests.MODE, mode & 0o777)
-    except OSError as error:
-        # An older node is no reason to fail, because temporary files have a mode too.
-        if error.errno != errno.ENOSYS:
-            raise
-        lifecycle.note_once(str(error.strerror))
-    finally:
-        if not isinstance(path, int):
-            os.close(descriptor)
+    if not has_support:
+        os.stat(path, dir_fd=dir_fd)
+    send(path, CHANGE, mode, dir_fd=dir_fd, follow_symlinks=follow_symlinks)
 
 
 def umask(new: int, /) -> int:
     global mask
     previous, mask = mask, new & 0o777
+    send(NO_FILE, MASK, mask)
     return previous
+
+
+def send(path: Any, request: int, mode: int, **options: Any) -> None:
+    if has_support:
+        os.utime(path, (request, mode & 0o777), **options)
+    else:
+        # An older node is no reason to fail, because temporary files have a mode too.
+        lifecycle.note_once("the modes of files need minicloud 0.6: upgrade this node")

@@ -48,6 +48,7 @@ module Minicloud
       def prepare(folder)
         # Nothing could flush them if the task is killed.
         $stdout.sync = $stderr.sync = true
+        Modes.install
         Dir.chdir(folder) unless folder.empty?
         $LOAD_PATH.unshift(*ENV.fetch('RUBYLIB', '').split(':'))
         Interpreter.options(ENV['RUBYOPT'].split) if ENV['RUBYOPT']

@@ -25,6 +25,12 @@ module Minicloud
         super(name, value)
       end
     end
+
+    %i[update merge! replace].each do |method|
+      define_method(method) do |*hashes, &block|
+        super(*hashes, &block).tap { Zone.check(fetch('TZ', '')) }
+      end
+    end
     ENV.singleton_class.prepend(self)
   end
 end

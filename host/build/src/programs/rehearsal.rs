@@ -97,7 +97,9 @@ impl Programs for Rehearsal<'_> {
     }
 
     fn run(&mut self, program: Program, files: &mut Files) -> Outcome {
-        servers::check(&program, &files.tree, self.ports, &mut self.findings);
+        if self.has("python") {
+            servers::check(&program, &files.tree, self.ports, &mut self.findings);
+        }
         self.is_done |= program.is_last;
         self.started.push(program);
         Outcome::default()

@@ -3,6 +3,7 @@
 //! The adapter reads the same sources and the same tables when the task starts, and has the last word.
 mod commands;
 mod gunicorn;
+mod python;
 mod uwsgi;
 
 use minicloud_keys::{Obstacle, SKIP_VARIABLE, Table};
@@ -58,6 +59,7 @@ pub fn check(program: &Program, tree: &Tree, ports: Ports, findings: &mut Findin
         ports,
         findings,
     };
+    python::check(&mut check);
     match name.as_str() {
         "gunicorn" => gunicorn::check(&mut check),
         "uwsgi" => uwsgi::check(&mut check),

@@ -15,7 +15,7 @@ use wasmtime_wasi_tls::{WasiTlsCtxView, WasiTlsView};
 use super::capability::clocks::{Clock, ClockView};
 use super::capability::config_store::Settings;
 use super::capability::files::{
-    FileThreads, FilesView, InstanceLocks, MountTags, OpenFiles, QueriedFiles, Tree,
+    FileThreads, FilesView, InstanceLocks, Modes, MountTags, OpenFiles, QueriedFiles, Tree,
 };
 use super::capability::http::{Cancellations, HttpClient};
 use super::capability::sockets::SocketsView;
@@ -39,6 +39,7 @@ pub struct GuestState {
     net: TaskNet,
     files: Tree,
     queried_files: QueriedFiles,
+    modes: Modes,
     open_files: OpenFiles,
     mount_tags: MountTags,
     file_threads: Arc<FileThreads>,
@@ -96,6 +97,7 @@ impl GuestState {
             volumes,
             tree: &self.files,
             queried_files: &mut self.queried_files,
+            modes: &mut self.modes,
             open_files: &mut self.open_files,
             mount_tags: &mut self.mount_tags,
             account: self.memory.host(),

@@ -56,6 +56,8 @@ pub enum Cause {
     /// The task has printed that a file does not exist. Its C library answers for paths outside all mounts, so
     /// the node sees no call.
     MissingFile,
+    /// The task fell asleep with this work left, such as `timers`.
+    LostWork,
 
     // To the clients of a service.
     /// The task has refused something itself, and has printed this text.

@@ -2,7 +2,7 @@
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io;
-use std::os::unix::fs::{FileExt, MetadataExt};
+use std::os::unix::fs::{FileExt, MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -24,7 +24,7 @@ const PATHS: [&str; 8] = ["a", "b", "c", "z", "a/x", "a/y", "z/x", "z/y"];
 /// It makes the copying last, and is left out of the listings.
 pub const LARGE: &str = "m";
 
-/// Each path with its kind, its number of names and the hash of its content.
+/// Each path with its kind, its mode, its number of names and the hash of its content.
 pub type Listing = BTreeMap<PathBuf, String>;
 
 pub struct RealTask {
@@ -119,7 +119,7 @@ impl RealTask {
 
         let change = self.hold.begin(Need::Entry)?;
         self.clock.0.store(time, Ordering::Relaxed);
-        match random(12) {
+        match random(13) {
             0 => fs::create_dir(&path).map(|()| change.finish(Effect::Created(at))),
             1 | 2 => {
                 File::create(&path).map(|file| change.finish(Effect::Opened { at, file: &file }))
@@ -133,6 +133,11 @@ impl RealTask {
             6 => {
                 let file = open()?;
                 file.set_len(random(40_000))
+                    .map(|()| change.finish(Effect::Changed(&file)))
+            }
+            7 => {
+                let (file, mode) = (File::open(&path)?, 0o700 | random(0o100) as u32);
+                file.set_permissions(fs::Permissions::from_mode(mode))
                     .map(|()| change.finish(Effect::Changed(&file)))
             }
             _ => {
@@ -163,11 +168,14 @@ pub fn list(top: &Path) -> Listing {
                 path.metadata().unwrap(),
             );
             if status.is_dir() {
-                listing.insert(name, "folder".to_owned());
+                listing.insert(name, format!("folder {:o}", status.mode()));
                 folders.push(path);
             } else if name != Path::new(LARGE) {
                 let hash = blake3::hash(&fs::read(&path).unwrap());
-                listing.insert(name, format!("{hash} {}", status.nlink()));
+                listing.insert(
+                    name,
+                    format!("{hash} {} {:o}", status.nlink(), status.mode()),
+                );
             }
         }
     }

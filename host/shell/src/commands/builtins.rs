@@ -19,10 +19,8 @@ const OF_BASE_IMAGE: [&str; 4] = ["/etc/profile", "/etc/os-release", "/.profile"
 
 pub fn find(name: &str) -> Option<Utility> {
     Some(match name {
-        // A task has neither users nor permissions.
-        ":" | "true" | "chmod" | "chown" | "chgrp" | "umask" | "ulimit" | "sync" | "hash" => {
-            |_, _, _| Some(Ok(0))
-        }
+        // A task has one user, and its node sets the limits.
+        ":" | "true" | "chown" | "chgrp" | "ulimit" | "sync" | "hash" => |_, _, _| Some(Ok(0)),
         "false" => |_, _, _| Some(Ok(1)),
         "exit" => |shell, args, _| Some(Err(Flow::Exit(code(args, shell.state.status)?))),
         "return" => |shell, args, _| Some(Err(Flow::Return(code(args, shell.state.status)?))),

@@ -1,6 +1,7 @@
 //! The utilities for files and folders.
 use std::io;
 
+use super::modes::Notation;
 use super::{Options, Utility};
 use crate::run::{Place, Ran, Shell};
 use crate::{FileKind, System, Write, path};
@@ -10,6 +11,13 @@ use crate::{FileKind, System, Write, path};
 enum Existing {
     Replace,
     Keep,
+}
+
+/// Whether a copy gets the whole mode of its original, or only what the mask allows.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Modes {
+    Masked,
+    Preserved,
 }
 
 pub fn find(name: &str) -> Option<Utility> {
@@ -60,7 +68,7 @@ fn with_operand(
 }
 
 /// Does the work for each path, and reports the failures.
-fn for_each(
+pub fn for_each(
     shell: &mut Shell<'_>,
     utility: &str,
     names: &[&str],
@@ -80,15 +88,19 @@ fn for_each(
 
 fn make_folders(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
     let options = Options::parse(args, "p parents v verbose m= mode=")?;
-    for_each(
-        shell,
-        "mkdir",
-        &options.operands,
-        |system, path, _| match options.has("p parents") {
-            true => make_all(system, path),
-            false => system.create_folder(path),
-        },
-    )
+    let mode = match options.value("m mode") {
+        Some(text) => Notation::parse(text, shell.state.mask())?.apply(0o777, FileKind::Folder),
+        None => None,
+    };
+
+    for_each(shell, "mkdir", &options.operands, |system, path, _| {
+        match options.has("p parents") {
+            true if system.kind(path) == Some(FileKind::Folder) => return Ok(()),
+            true => make_all(system, path)?,
+            false => system.create_folder(path)?,
+        }
+        mode.map_or(Ok(()), |mode| system.set_mode(path, mode))
+    })
 }
 
 fn make_all(system: &mut dyn System, path: &str) -> io::Result<()> {
@@ -151,12 +163,16 @@ fn copy(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
     } else {
         Existing::Replace
     };
+    let modes = match options.has("p a archive") {
+        true => Modes::Preserved,
+        false => Modes::Masked,
+    };
     transfer(shell, "cp", &options, |system, from, to| {
         match system.kind(from) {
             Some(FileKind::Folder) if !options.has("r R a recursive archive") => {
                 Err(io::ErrorKind::IsADirectory.into())
             }
-            _ => copy_all(system, from, to, existing),
+            _ => copy_all(system, (from, to), existing, modes),
         }
     })
 }
@@ -173,7 +189,7 @@ fn rename(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
             if system.rename(from, to) {
                 return Ok(());
             }
-            copy_all(system, from, to, Existing::Replace)?;
+            copy_all(system, (from, to), Existing::Replace, Modes::Preserved)?;
             remove_all(system, from)
         },
     )
@@ -214,19 +230,47 @@ fn transfer(
     })
 }
 
-fn copy_all(system: &mut dyn System, from: &str, to: &str, existing: Existing) -> io::Result<()> {
-    match (system.kind(from), system.kind(to)) {
+fn copy_all(
+    system: &mut dyn System,
+    (from, to): (&str, &str),
+    existing: Existing,
+    modes: Modes,
+) -> io::Result<()> {
+    let kind = system.kind(from);
+    match (kind, system.kind(to)) {
         (Some(FileKind::Folder), Some(FileKind::Folder)) => {}
-        (Some(FileKind::Folder), _) => system.create_folder(to)?,
+        (Some(FileKind::Folder), _) => {
+            system.create_folder(to)?;
+            copy_mode(system, (from, to), Modes::Masked)?;
+        }
         (Some(_), Some(_)) if existing == Existing::Keep => return Ok(()),
-        _ => return system.copy(from, to),
+        _ => system.copy(from, to)?,
+    }
+    if modes == Modes::Preserved {
+        copy_mode(system, (from, to), modes)?;
     }
 
-    for name in system.list(from)? {
-        let (from, to) = (path::resolve(from, &name), path::resolve(to, &name));
-        copy_all(system, &from, &to, existing)?;
+    if kind == Some(FileKind::Folder) {
+        for name in system.list(from)? {
+            let (from, to) = (path::resolve(from, &name), path::resolve(to, &name));
+            copy_all(system, (&from, &to), existing, modes)?;
+        }
     }
     Ok(())
+}
+
+fn copy_mode(system: &mut dyn System, (from, to): (&str, &str), modes: Modes) -> io::Result<()> {
+    let (Some(original), Some(old)) = (system.mode(from)?, system.mode(to)?) else {
+        return Ok(());
+    };
+    let new = match modes {
+        Modes::Masked => original & old,
+        Modes::Preserved => original,
+    };
+    if new == old {
+        return Ok(());
+    }
+    system.set_mode(to, new)
 }
 
 /// It prints only names, whatever the options ask for.

@@ -186,7 +186,11 @@ impl Job {
         };
 
         let (mut env, mut folder) = (shell.state.env(), shell.state.folder.clone());
+        let mut mask = None;
         for section in sections {
+            if let Some(text) = section.get("umask") {
+                mask = Some(super::modes::parse_mask(text, 0)?);
+            }
             if let Some(text) = section.get("environment") {
                 env.extend(assignments(&expand(text)?)?);
             }
@@ -200,7 +204,10 @@ impl Job {
                 .get("priority")
                 .map_or(Some(PRIORITY_DEFAULT), |it| it.parse().ok())?,
             args: words(&expand(own.get("command")?)?)?,
-            state: State::of_process(env, &folder),
+            state: State {
+                mask,
+                ..State::of_process(env, &folder)
+            },
         })
     }
 }

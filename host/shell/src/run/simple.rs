@@ -1,6 +1,7 @@
 //! Runs a simple command: a function, a utility of the shell, a script, or a program of the image.
 use super::streams::Sink;
 use super::{Flow, ONLY_PROGRAMS, Place, Ran, Shell, State};
+use crate::commands::MASK_VARIABLE;
 use crate::syntax::{Piece, Redirection, Word};
 use crate::{FileKind, Program, Refusal, Target, commands, path};
 
@@ -162,9 +163,16 @@ impl Shell<'_> {
     pub(crate) fn start(&mut self, name: &str, rest: &[String], place: Place) -> Ran {
         let (output, errors) = (self.streams.output.clone(), self.streams.errors.clone());
         let input = self.streams.input.as_ref().map(|input| input.take());
+        let mut env = self.state.env();
+        env.remove(MASK_VARIABLE);
+        env.extend(
+            self.state
+                .mask
+                .map(|mask| (MASK_VARIABLE.to_owned(), format!("{mask:o}"))),
+        );
         let program = Program {
             args: [&[name.to_owned()], rest].concat(),
-            env: self.state.env(),
+            env,
             folder: self.state.folder.clone(),
             input: input.or_else(|| (place == Place::Background).then(Vec::new)),
             output: self.target(&output, Target::Output, place),

@@ -8,6 +8,7 @@ const SCRIPTS: &[&str] = &[
     "echo a; . ./missing; echo b",
     "touch f; readlink f; echo $?; readlink absent || echo none",
     r#"echo 'a\nb' "[$RANDOM]""#,
+    "umask 027; umask; (umask u=rwx,go=; umask; sh -c umask); umask g+w; umask",
 ];
 
 #[test]

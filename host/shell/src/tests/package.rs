@@ -105,7 +105,7 @@ fn what_cannot_run_never_starts_the_server_in_its_place() {
         ("node --import ./tracing.js dist", "does not support"),
         ("touch .env; node -r dotenv/config dist", "does not support"),
         ("node -e 1", "does not support"),
-        ("node", "does not support"),
+        ("node", "needs other arguments"),
     ] {
         let effect = effect(script);
         assert!(

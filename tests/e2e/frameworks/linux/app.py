@@ -33,5 +33,10 @@ async def add(request):
     return PlainTextResponse(await run_in_threadpool(getattr, local, "user"))
 
 
-routes = [Route("/", add), Route("/count", lambda request: PlainTextResponse(str(len(notes))))]
+async def later(request):
+    notes.append(asyncio.create_task(asyncio.sleep(600)))
+    return PlainTextResponse("accepted")
+
+
+routes = [Route("/", add), Route("/later", later), Route("/count", lambda request: PlainTextResponse(str(len(notes))))]
 app = Starlette(routes=routes, lifespan=lifespan)

@@ -42,6 +42,9 @@ def thread_locals():
         print(pool.submit(job).result(), pool.submit(job).result())
         print(pool.submit(threading.get_ident).result() == threading.get_ident())
         print(attempt(pool.submit(time.sleep, 0.5).result, 0.01), attempt(pool.submit(time.sleep, 0.01).result, 9))
+        print([done.result(0.01) for done in concurrent.futures.as_completed([pool.submit(time.sleep, 0.5)])])
+        last = pool.submit(time.sleep, 0.5)
+    print(last.result(0.01))
     with concurrent.futures.ThreadPoolExecutor(1, initializer=setattr, initargs=(local, "user", "eve")) as pool:
         print(pool.submit(job).result())
     print(asyncio.run(asyncio.to_thread(job)), vars(local), counted.numbers)

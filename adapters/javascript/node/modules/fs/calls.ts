@@ -1,8 +1,8 @@
 // The calls of the file system that the module node:fs of jco-std expects from its host.
 
 import { absolute, Buffer, engine, hostPath, realPath, systemError, unavailable, warnOnce } from "../../core/index.ts";
-import { numberOf, privateMode, setMode, setModeAt } from "./modes.ts";
-import { copy, makeFolder, makeFolders, remove } from "./trees.ts";
+import { numberOf, setMode, setModeAt, setNextMode } from "./modes.ts";
+import { copy, copyContent, makeFolder, makeFolders, remove } from "./trees.ts";
 
 type Tagged = { tag: string; val: Loose };
 type StatOptions = { bigint: boolean; throwIfNoEntry?: boolean };
@@ -60,12 +60,8 @@ export function statfs(_path: Tagged, wantsBigInts: boolean): object {
 export function open(path: Tagged, flags: Tagged, given?: Tagged): number {
   const fd = at("open", path, (it) => {
     const number = flagsOf(flags.val);
-    const mode = number & CREATE ? privateMode(given) : undefined;
-    const isNew = mode !== undefined && !engine.kind(it);
-
-    const opened = engine.open(it, number);
-    if (isNew) setMode(opened, given ? mode : mode & 0o666);
-    return opened;
+    if (number & CREATE) setNextMode(given?.val);
+    return engine.open(it, number);
   });
   pathsOfFiles[fd] = path;
   return fd;
@@ -113,14 +109,15 @@ export function appendFile(file: Tagged, data: Uint8Array, { flag = "a", flush, 
 }
 
 export function copyFile(from: Tagged, to: Tagged, mode: number): void {
-  writeFile(to, at("copyfile", from, engine.readFile, to), { flag: mode & COPY_EXCLUSIVE ? "wx" : "w" });
+  const flags = flagsOf(mode & COPY_EXCLUSIVE ? "wx" : "w");
+  at("copyfile", from, (source, target) => copyContent(source, target, { flags }), to);
 }
 
 export const cp = (from: Tagged, to: Tagged, options: Loose): void => at("cp", from, (a, b) => copy(a, b, options), to);
 export const rm = (path: Tagged, options: Loose): void => at("rm", path, (it) => remove(it, options));
 
 export function mkdir(path: Tagged, { recursive, mode }: Loose): string | undefined {
-  return at("mkdir", path, (it) => (recursive ? makeFolders : makeFolder)(it, privateMode(mode)));
+  return at("mkdir", path, (it) => (recursive ? makeFolders : makeFolder)(it, mode?.val));
 }
 
 export function mkdtemp(prefix: string): string {
@@ -168,12 +165,15 @@ function statWith(call: "stat" | "lstat", path: Tagged, options: StatOptions): o
   }
 }
 
-function statsOf([fileType, size, atimeMs, mtimeMs]: FileFacts, path: Tagged, { bigint }: StatOptions): object {
+function statsOf(facts: FileFacts, path: Tagged, { bigint }: StatOptions): object {
+  const [fileType, size, atimeMs, mtimeMs, permissions = MODES[fileType] & 0o777] = facts;
+  const mode = (MODES[fileType] & ~0o777) | permissions;
+
   // The engine has no number of a file. Packages compare these numbers to see whether two paths are the same.
   const name = engine.encodeUtf8(realPath(absolute(textOf(path))));
   const ino = engine.crc32(name, 0) * 2 ** 20 + (engine.crc32(name.reverse(), 0) >>> 12);
 
-  const numbers = { dev: 1, ino, mode: MODES[fileType], nlink: 1, uid: 0, gid: 0, rdev: 0, size, blksize: 4096 };
+  const numbers = { dev: 1, ino, mode, nlink: 1, uid: 0, gid: 0, rdev: 0, size, blksize: 4096 };
   const more = { blocks: Math.ceil(size / 512), atimeMs, mtimeMs, ctimeMs: mtimeMs, birthtimeMs: mtimeMs };
 
   const stats: Record<string, unknown> = { fileType };

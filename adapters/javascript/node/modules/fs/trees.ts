@@ -2,18 +2,18 @@
 
 import { engine } from "../../core/index.ts";
 import { dirname } from "../../resolver.mjs";
-import { setModeAt } from "./modes.ts";
+import { setNextMode } from "./modes.ts";
 
 /** The flags to write, create and truncate. */
 const REPLACING = 0o1101;
 
-export function makeFolder(path: string, mode?: number): undefined {
+export function makeFolder(path: string, mode?: number | string): undefined {
+  setNextMode(mode);
   engine.makeFolder(path);
-  if (mode !== undefined) setModeAt(path, mode);
 }
 
 /** Returns the first folder that it has created. */
-export function makeFolders(given: string, mode?: number): string | undefined {
+export function makeFolders(given: string, mode?: number | string): string | undefined {
   const path = given.replace(/(?<=.)\/$/, "");
   if (engine.kind(path) === "directory" || path === "/") return undefined;
 
@@ -44,23 +44,28 @@ export function copy(
 ): void {
   if (`${to}/`.startsWith(`${from}/`)) throw failure("EINVAL");
 
-  if (engine.stat(from)[0] === "directory") {
+  const [kind, , , , mode] = engine.stat(from);
+  if (kind === "directory") {
     if (!options.recursive) throw failure("EISDIR");
-    makeFolders(to);
+    makeFolders(dirname(to));
+    makeFolders(to, mode);
     for (const [name] of engine.readFolder(from)) copy(`${from}/${name}`, `${to}/${name}`, options);
   } else if (options.force || !engine.kind(to)) {
     makeFolders(dirname(to));
-    writeWhole(to, engine.readFile(from), options.preserveTimestamps ? engine.stat(from) : undefined);
+    copyContent(from, to, { flags: REPLACING, keepsTimes: options.preserveTimestamps });
   } else if (options.errorOnExist) {
     throw failure("EEXIST");
   }
 }
 
-function writeWhole(path: string, content: Uint8Array, times?: FileFacts): void {
-  const fd = engine.open(path, REPLACING);
+/** The copy gets the mode of the original. */
+export function copyContent(from: string, to: string, options: { flags: number; keepsTimes?: boolean }): void {
+  const [content, [, , accessedMs, modifiedMs, mode]] = [engine.readFile(from), engine.stat(from)];
+  const fd = engine.open(to, options.flags);
   try {
+    if (mode !== undefined && mode !== engine.fstat(fd)[4]) engine.setMode(fd, mode);
     engine.writeAt(fd, content, undefined);
-    if (times) engine.setTimes(fd, times[2] / 1e3, times[3] / 1e3);
+    if (options.keepsTimes) engine.setTimes(fd, accessedMs / 1e3, modifiedMs / 1e3);
   } finally {
     engine.closeFile(fd);
   }

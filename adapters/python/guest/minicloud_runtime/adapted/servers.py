@@ -1,12 +1,13 @@
 """The servers that applications start themselves. Each function gets the module that it changes."""
 
+import asyncio
 import functools
 import importlib
 import logging
 import sys
 from typing import Any
 
-from .. import keys, library, lifecycle
+from .. import keys, library, lifecycle, output
 from ..programs import request_limits, serving
 
 WAITRESS_PORT = 8080
@@ -134,6 +135,20 @@ def uvicorn_http(module: Any) -> None:
     module.RequestResponseCycle.send = send_and_announce
 
 
+def uvicorn_server(module: Any) -> None:
+    """Uvicorn waits for its requests, but not for the tasks that they have started. Those of the lifespan start again."""
+    main_loop = module.Server.main_loop
+
+    async def serve_and_report(server: Any) -> None:
+        of_lifespan = asyncio.all_tasks()
+        await main_loop(server)
+        if asyncio.all_tasks() - of_lifespan - server.server_state.tasks:
+            # The node passes this on only if the task is falling asleep.
+            output.stderr.write("minicloud: the program stops with tasks of asyncio\n")
+
+    module.Server.main_loop = serve_and_report
+
+
 def uvicorn_main(module: Any) -> None:
     module.run = unless_loading(module.run)
 
@@ -160,6 +175,7 @@ CHANGES = {
     "uvicorn.config": uvicorn_config,
     "uvicorn.main": uvicorn_main,
     "uvicorn.protocols.http.h11_impl": uvicorn_http,
+    "uvicorn.server": uvicorn_server,
     "waitress": waitress,
     "werkzeug.serving": werkzeug,
 }

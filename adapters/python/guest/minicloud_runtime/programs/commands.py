@@ -22,6 +22,7 @@ def run(words: list[str]) -> None:
         raise SystemExit("the task has no command: name a program, such as python app.py")
     name, arguments = os.path.basename(words[0]), words[1:]
     sys.argv[:] = sys.orig_argv[:] = words
+    interpreter.check_variables()
 
     if re.fullmatch(r"python(3(\.\d+)?)?", name):
         run_python(interpreter.parse(arguments))

@@ -31,9 +31,8 @@ def run(arguments: list[str]) -> None:
         signals.leave_stop_to_node()
 
     application = serving.load(settings["wsgi_app"]) if settings.get("preload_app") else None
-    variables = dict(os.environ)
     hooks.start_master()
-    has_state = master.has_drawn() or variables != dict(os.environ)
+    has_state = master.has_drawn() or hooks.may_leave_state()
     hooks.fork()
     application = application or serving.load(settings["wsgi_app"])
     hooks.start_worker(application)

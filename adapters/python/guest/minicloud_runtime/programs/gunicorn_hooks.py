@@ -8,6 +8,9 @@ from typing import Any
 from .. import lifecycle
 from . import access_log, serving
 
+OF_MASTER = ("on_starting", "when_ready")
+PLAIN_NAMES = {"log", "logger", "debug", "info", "warning", "print", "format", "pid", "open", "close", "Path", "touch"}
+
 
 class Hooks:
     def __init__(self, settings: dict[str, Any], log: object) -> None:
@@ -20,9 +23,15 @@ class Hooks:
             hook(self.owner, *arguments)
 
     def start_master(self) -> None:
-        if not lifecycle.is_further():
-            self.call("on_starting")
-            self.call("when_ready")
+        # A further instance then replaces the only one, and needs what the hooks leave in memory.
+        if not lifecycle.is_further() or (self.may_leave_state() and not lifecycle.has_instances):
+            for name in OF_MASTER:
+                self.call(name)
+
+    def may_leave_state(self) -> bool:
+        """Returns whether a hook of the master does more than to log, or to touch a file."""
+        hooks = [self.settings[name] for name in OF_MASTER if self.settings.get(name)]
+        return not all(hasattr(hook, "__code__") and set(hook.__code__.co_names) <= PLAIN_NAMES for hook in hooks)
 
     def fork(self) -> None:
         self.call("pre_fork", self.owner)

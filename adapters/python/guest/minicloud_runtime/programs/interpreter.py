@@ -10,11 +10,13 @@ import types
 import warnings
 from typing import Any, NamedTuple
 
-from .. import imports, lifecycle
+from .. import imports, keys, lifecycle
 from . import installed
 
 # These flags are about buffers, bytecode and `site`, or only add diagnostics.
 HARMLESS_FLAGS = "bBdqRsSuv"
+TABLE = keys.Table("python")
+DEFAULTS = keys.lines_of("python.defaults")
 SERVER_CALL = re.compile(rb"\b(?:app|application|server|socketio|uvicorn)\.run\(|\b(?:serve|serve_forever|run_app)\(")
 
 
@@ -47,10 +49,10 @@ def parse(words: list[str]) -> Command:
                     kind, target = f"-{flag}", value
             elif flag == "V":
                 kind = "-V"
-            elif flag in "PI":
-                has_own_folder = False
-            elif flag in "EOi":
-                lifecycle.note_once(f"the option -{flag} of python has no effect")
+            elif flag in "EIOPi":
+                has_own_folder &= flag not in "IP"
+                if flag in "Oi" or (flag in "EI" and os.environ.get("PYTHONPATH")):
+                    TABLE.check([f"-{flag}"])
             elif flag not in HARMLESS_FLAGS:
                 raise usage_error(f"unknown option {word}")
 
@@ -59,6 +61,12 @@ def parse(words: list[str]) -> Command:
         target = words.pop(0) if words else "-"
         kind = "-" if target == "-" else "file"
     return Command(kind, target, words, has_own_folder)
+
+
+def check_variables() -> None:
+    """Python itself ignores a variable that it does not know, such as PYTHON_VERSION."""
+    known = [name for name in os.environ if name.startswith("PYTHON") and TABLE.find(name)]
+    TABLE.check(name for name in known if f"{name}={os.environ[name]}" not in DEFAULTS and os.environ[name])
 
 
 def usage_error(text: str) -> SystemExit:

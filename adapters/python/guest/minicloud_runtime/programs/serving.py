@@ -43,8 +43,8 @@ class Options(NamedTuple):
     def for_one_process(self) -> "Options":
         if self.processes > 1 or self.requests:
             lifecycle.note(
-                "the server keeps one instance, because its workers would inherit random values or variables from"
-                " their master: load the application in each worker, and take keys from variables"
+                "the server keeps one instance, because its workers would inherit random values or the work of hooks"
+                " from their master: load the application in each worker, and take keys from variables"
             )
         return Options(1, self.timeout_seconds)
 

@@ -29,7 +29,10 @@ module OpenSSL
       DEFAULT_CERT_STORE = X509::Store.new.tap(&:set_default_paths) #: X509::Store
       # The parts of a list of ciphers that leave all those of the node.
       LOOSE_CIPHERS = /\A(ALL|DEFAULT|HIGH|MEDIUM|@SECLEVEL=[0-2]|@STRENGTH|
-                          [!-](a?NULL|eNULL|ADH|EXP(ORT)?|LOW|MD5|RC4|3?DES|SSLv2))\z/x #: Regexp
+                          [!-](a?NULL|eNULL|ADH|EXP(ORT)?|LOW|MD5|RC4|3?DES|SSLv2|DSS|PSK))\z/x #: Regexp
+      # Those of the node for TLS 1.2.
+      SUITES = %w[ECDSA RSA].product(%w[AES128-GCM-SHA256 AES256-GCM-SHA384 CHACHA20-POLY1305])
+                            .map { "ECDHE-#{_1}-#{_2}" }.freeze #: Array[String]
 
       attr_accessor :verify_mode, :verify_hostname, :ca_file, :ca_path, :cert_store, :cert, :key, :verify_callback
       # The node chooses these. A value that is stricter than its choice raises an error.
@@ -75,7 +78,11 @@ module OpenSSL
       def check_strictness
         versions = [min_version, ssl_version, @version].map(&:to_s)
         raise SSLError, 'a task cannot require TLS 1.3: allow TLS 1.2' if versions.any?(/1_3|\A#{TLS1_3_VERSION}\z/o)
-        return if [*ciphers].join(':').split(/[:, ]+/).all?(LOOSE_CIPHERS)
+
+        parts = [*ciphers].join(':').split(/[:, ]+/)
+        # If the list names all suites of the node, further suites do not matter.
+        parts = parts.grep_v(/\A\w[\w+-]*\z/) if (SUITES - parts).empty?
+        return if parts.all?(LOOSE_CIPHERS)
 
         raise SSLError, 'a task cannot restrict the ciphers, which are modern: remove that setting'
       end

@@ -36,6 +36,10 @@ pub fn check(name: &str, check: &mut Check<'_>) {
             let text = "its command needs Hypercorn, which requires processes: use uvicorn";
             return check.findings.obstacle(text);
         }
+        "daphne" => {
+            let text = "its command needs Daphne, which requires threads: use uvicorn";
+            return check.findings.obstacle(text);
+        }
         "waitress" | "waitress-serve" => (WAITRESS, "listen", options(args)),
         "flask" if args.iter().any(|it| it == "run") => {
             let all = variables("FLASK_RUN_").chain(options(args));

@@ -17,7 +17,7 @@ fn findings(command: &str, files: &[(&str, &[u8])]) -> Findings {
         image.tree.insert(&format!("/app/{name}"), entry).unwrap();
     }
     process.command = Process::shell_form(command);
-    let programs = "fastapi flask gunicorn hypercorn python uvicorn uwsgi waitress-serve";
+    let programs = "daphne fastapi flask gunicorn hypercorn python uvicorn uwsgi waitress-serve";
     process.programs = programs.split(' ').map(str::to_owned).collect();
     process.folder = "/app".to_owned();
     start.has_clients = true;
@@ -47,6 +47,7 @@ fn ordinary_commands_have_no_obstacles() {
         "uwsgi --http :80 -w app -M --harakiri 30 --max-requests 9 --cheaper 2",
         "waitress-serve --listen=*:80 --threads 8 --no-ipv6 --call app:create",
         "flask --app app run --debug",
+        "PYTHONHASHSEED=random PYTHON_VERSION=3 python -uI -Wignore app.py -O",
         "python manage.py runserver 0.0.0.0:8000",
     ] {
         assert_eq!(refused(command, &[]), [""; 0], "{command}");
@@ -97,6 +98,7 @@ fn some_obstacles_cannot_be_skipped() {
     let first = |command| findings(command, &[]).obstacles.remove(0);
     assert!(first("gunicorn -b unix:/a --bind=unix:/b app").contains("Unix socket"));
     assert!(first("hypercorn app").contains("use uvicorn"));
+    assert!(first("daphne app").contains("use uvicorn"));
     assert!(first("gunicorn --wokers 2 app").contains("no option --wokers"));
     assert!(first("gunicorn --work 2 app").contains("no option --work"));
 }
@@ -159,4 +161,18 @@ fn the_protocol_of_uwsgi_is_an_obstacle_only_if_all_settings_are_known() {
     assert!(found("[uwsgi]\nsocket = :80")[0].contains("protocol"));
     assert!(found("[uwsgi]\nsocket = :80\nini = later.ini").is_empty());
     assert!(found("[uwsgi]\nini = a.ini").is_empty());
+}
+
+#[test]
+fn a_setting_of_the_interpreter_that_changes_results_is_an_obstacle() {
+    for (command, expected) in [
+        ("python -uO app.py", "its command python:-O"),
+        ("PYTHONPATH=/a python -E -m app", "its command python:-E"),
+        (
+            "PYTHONHASHSEED=0 gunicorn app",
+            "PYTHONHASHSEED python:PYTHONHASHSEED",
+        ),
+    ] {
+        assert_eq!(refused(command, &[]), [expected]);
+    }
 }

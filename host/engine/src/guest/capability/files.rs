@@ -22,6 +22,7 @@ mod host;
 mod listing;
 mod locate;
 mod locks;
+mod modes;
 mod mount_tags;
 mod open;
 mod p2;
@@ -52,6 +53,7 @@ pub use descriptors::{DescriptorPool, DescriptorShare, OpenFiles};
 pub use host::HostFile;
 use listing::Listing;
 pub use locks::{InstanceLocks, TaskLocks, VolumesInUse};
+pub use modes::Modes;
 pub use mount_tags::{MountTags, MountedFolder};
 pub use root::{ROOT_FOLDER, Root};
 use space::Space;
@@ -68,6 +70,7 @@ pub struct FilesView<'a> {
     pub volumes: WasiFilesystemCtxView<'a>,
     pub tree: &'a Tree,
     pub queried_files: &'a mut QueriedFiles,
+    pub modes: &'a mut Modes,
     pub open_files: &'a mut OpenFiles,
     pub mount_tags: &'a mut MountTags,
     /// Counts the memory of the task.

@@ -10,6 +10,7 @@ use std::task::{Context, Poll};
 
 use bytes::Bytes;
 use minicloud_core::task::LogStream;
+use minicloud_net::Sleep;
 use minicloud_net::monitor::{Cause, Refusals};
 use parking_lot::Mutex;
 use tokio::io::AsyncWrite;
@@ -21,6 +22,8 @@ use crate::spec::LogSink;
 
 /// A task starts a line with this if it refuses something to its clients, and wants `minicloud why` to say so.
 const REFUSED: &[u8] = b"[refused] ";
+/// An adapter starts a line with this if its program stops with work left, and names that work.
+const UNFINISHED: &[u8] = b"minicloud: the program stops with ";
 /// How the C library, Rust, Python and JavaScript name `ENOENT`.
 const MISSING_FILE: [&str; 2] = ["No such file or directory", "ENOENT"];
 
@@ -35,6 +38,23 @@ pub fn counting_refusals(sink: LogSink, refusals: Refusals) -> LogSink {
             refusals.count(Cause::MissingFile, "");
         }
         sink(stream, line);
+    })
+}
+
+/// Returns a sink that reports unfinished work only if the task is falling asleep. A container loses it at a stop too.
+pub fn reporting_lost_work(sink: LogSink, refusals: Refusals, sleep: Option<Sleep>) -> LogSink {
+    Arc::new(move |stream, line| {
+        let Some(work) = line.strip_prefix(UNFINISHED) else {
+            return sink(stream, line);
+        };
+        if sleep.as_ref().is_some_and(Sleep::is_asleep) {
+            let work = String::from_utf8_lossy(work);
+            refusals.count(Cause::LostWork, &work);
+            let line = format!(
+                "minicloud: the task falls asleep with {work} left, whose work is lost; raise or remove its idle timeout"
+            );
+            sink(stream, line.as_bytes());
+        }
     })
 }
 

@@ -31,12 +31,12 @@ use crate::guest::capability::clocks::Clock;
 use crate::guest::capability::config_store::{Settings, settings};
 use crate::guest::capability::console::Attached;
 use crate::guest::capability::files::{
-    DescriptorPool, DescriptorShare, FileThreads, MountTags, MountedFolder, OpenFiles,
+    DescriptorPool, DescriptorShare, FileThreads, Modes, MountTags, MountedFolder, OpenFiles,
     QueriedFiles, Root, TaskLocks, Tree, VolumesInUse,
 };
 use crate::guest::capability::http::{Cancellations, HttpClient, HttpPool};
 use crate::guest::capability::keyvalue::Buckets;
-use crate::guest::capability::logs::{LogWriter, counting_refusals};
+use crate::guest::capability::logs::{LogWriter, counting_refusals, reporting_lost_work};
 use crate::guest::capability::programs::Orders;
 use crate::guest::capability::task::Lifecycle;
 use crate::guest::capability::tls::{TlsClient, WasiTls};
@@ -174,6 +174,8 @@ impl TaskContext {
             }
         };
 
+        let sleep = spec.settings.idle_timeout().map(|_| net.sleep());
+        let output = reporting_lost_work(spec.log.clone(), refusals.clone(), sleep);
         let context = Arc::new(TaskContext {
             orders: OnceLock::new(),
             timeout_of_program: OnceLock::new(),
@@ -200,7 +202,7 @@ impl TaskContext {
             quotas,
             folders: mounts.folders,
             descriptors: host.descriptors.share(spec.log.clone(), refusals.clone()),
-            output: counting_refusals(spec.log.clone(), refusals),
+            output: counting_refusals(output, refusals),
             files,
             settings: settings(&spec.files),
             buckets: Buckets::new(&spec.buckets),
@@ -289,6 +291,7 @@ impl TaskContext {
             net: self.net.clone(),
             files: self.files.clone(),
             queried_files: QueriedFiles::default(),
+            modes: Modes::default(),
             open_files,
             mount_tags: MountTags::new(self.quotas.clone()),
             file_threads: self.file_threads.clone(),

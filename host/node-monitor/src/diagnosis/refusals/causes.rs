@@ -57,6 +57,12 @@ impl Situation {
                 service,
                 format!("{name} printed that a file or folder does not exist"),
             ),
+            Cause::LostWork => Account::new(
+                format!("{name} fell asleep with {detail} left, whose work was lost"),
+                format!(
+                    "If that work matters, keep it awake with 'minicloud service update --idle-timeout 0 {name}'."
+                ),
+            ),
             Cause::SizeLimit => self.account_of_size(service, &detail),
             Cause::DiskFull => Account::new(
                 format!("{name} could not write, because the disk of {node} was full"),

@@ -38,6 +38,12 @@ impl Host for NodeHost {
         self.session.propose(proposal);
     }
 
+    fn copies_modes(&self) -> bool {
+        let view = self.session.view().borrow().clone();
+        let own = view.nodes.get(&self.peers.local().node());
+        own.is_some_and(|node| node.copies_modes)
+    }
+
     async fn bucket(
         &self,
         volume: VolumeId,

@@ -50,4 +50,7 @@ fs.rmSync(folder, { recursive: true });
 
 const storage = new AsyncLocalStorage();
 const made = new Function("a", "return (async () => { await null; return a.getStore() })()");
-Promise.all([7, 8].map((store) => storage.run(store, made, storage))).then(console.log);
+const text = "(async (a) => { await null; return a.getStore() })";
+// oxlint-disable-next-line no-eval
+const functions = [made, eval(text), vm.runInThisContext(text), vm.runInNewContext(text)];
+Promise.all(functions.flatMap((it) => [7, 8].map((store) => storage.run(store, it, storage)))).then(console.log);

@@ -31,6 +31,26 @@ show(:program) { [$PROGRAM_NAME == __FILE__, ARGV, DATA.read, 'é'.encoding, Gem
 show(:data) { JSON.parse(JSON.generate(YAML.safe_load('a: [1, é]'))).to_a }
 show(:digest) { OpenSSL::HMAC.hexdigest('SHA256', 'key', 'text') }
 show(:file) { Tempfile.open { |file| file.write('abc').then { file.tap(&:rewind).read } } }
+show(:modes) do
+  Dir.mktmpdir do |folder|
+    File.umask(0o022)
+    File.write("#{folder}/key", '', perm: 0o600)
+    File.open("#{folder}/open", 'w', 0o640) { _1.chmod(_1.stat.mode | 0o100) }
+    FileUtils.cp("#{folder}/key", "#{folder}/copy")
+    FileUtils.mkdir_p("#{folder}/folder", mode: 0o750)
+    File.umask(0o027)
+    File.write("#{folder}/masked", '')
+    [folder, *Dir["#{folder}/*"]].map { File.stat(_1).mode.to_s(8) }
+  end
+end
+show(:locks) do
+  Tempfile.create do |first|
+    File.open(first.path) do |second|
+      attempt = File::LOCK_EX | File::LOCK_NB
+      [first.flock(File::LOCK_EX), second.flock(attempt), first.flock(File::LOCK_UN), second.flock(attempt)]
+    end
+  end
+end
 show(:recursion) { [down(3000), nested(15) { sleep(0.01) && GC.start }] }
 show(:endless) { down(-1) }
 

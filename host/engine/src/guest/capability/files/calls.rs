@@ -15,7 +15,7 @@ use super::reader::FileReader;
 use super::tree::{Entry, FileError, METADATA_HASH_UPPER, Node};
 use super::wasi::{Started, known, start};
 use super::writer::{FileWriter, Target};
-use super::{Fd, FilesView, requests};
+use super::{Fd, FilesView, file_of, modes, requests};
 use crate::limits::FILE_READ_BYTES;
 
 pub fn read_stream(files: &FilesView<'_>, fd: &Fd, offset: u64) -> FsResult<DynInputStream> {
@@ -121,7 +121,13 @@ pub fn get_type(files: &FilesView<'_>, fd: &Fd) -> Started<DescriptorType> {
 
 pub fn stat(files: &FilesView<'_>, fd: &Fd) -> Started<DescriptorStat> {
     match files.node(fd) {
-        Some(node) => known(node_stat(&node)),
+        Some(node) => known(node_stat(files, &node)),
+        None if files.modes.are_reported() => start(files, fd, async |wasi, fd| {
+            let file = file_of(wasi.table.get(&fd)?).clone();
+            let mut stat = wasi.stat(fd).await?;
+            modes::report_of_file(&mut stat, &file)?;
+            Ok(stat)
+        }),
         None => start(files, fd, async |wasi, fd| wasi.stat(fd).await),
     }
 }
@@ -133,11 +139,14 @@ pub fn stat_at(
     path: String,
 ) -> Started<DescriptorStat> {
     match files.find(fd, &path)? {
-        Some(Entry::Memory(node)) => known(node_stat(&node)),
+        Some(Entry::Memory(node)) => known(node_stat(files, &node)),
         Some(Entry::HostFile { number, file }) => {
             let file = files.host_file(number, &file)?;
             stat(files, &file)
         }
+        None if files.modes.are_reported() => start(files, fd, async move |wasi, fd| {
+            modes::stat_at(wasi, fd, flags, path).await
+        }),
         None => start(files, fd, async move |wasi, fd| {
             wasi.stat_at(fd, flags, path).await
         }),
@@ -198,19 +207,23 @@ fn node_type(node: &Node) -> DescriptorType {
     }
 }
 
-fn node_stat(node: &Node) -> DescriptorStat {
+fn node_stat(files: &FilesView<'_>, node: &Node) -> DescriptorStat {
     let modified = node.modified().map(|time| Datetime {
         seconds: time.as_secs(),
         nanoseconds: time.subsec_nanos(),
     });
-    DescriptorStat {
+    let mut stat = DescriptorStat {
         type_: node_type(node),
         link_count: node.link_count(),
         size: node.size(),
         data_access_timestamp: None,
         data_modification_timestamp: modified,
         status_change_timestamp: None,
+    };
+    if files.modes.are_reported() {
+        modes::report_of_node(&mut stat, node);
     }
+    stat
 }
 
 fn node_hash(node: &Node) -> MetadataHashValue {

@@ -19,7 +19,7 @@ use super::space::Growth;
 use super::threads::wait_briefly;
 use super::tree::{Entry, FileError};
 use super::wasi::{Started, call, known, start};
-use super::{Fd, FilesView, file_of};
+use super::{Fd, FilesView, file_of, modes};
 use crate::cpu::scheduler::while_syncing;
 use crate::limits::{FILE_WRITE_BYTES, LINK_TARGET_PARTS_MAX};
 
@@ -100,7 +100,11 @@ fn sync_all_copies(
     Ok(both.boxed())
 }
 
-pub fn set_times(files: &FilesView<'_>, fd: &Fd, times: Times) -> Started<()> {
+pub fn set_times(files: &mut FilesView<'_>, fd: &Fd, times: Times) -> Started<()> {
+    if let Some(started) = modes::begin(files, fd, None, times) {
+        return started;
+    }
+
     let space = files.space(fd)?;
     start(files, fd, async move |wasi, fd| {
         let change = space.take(Growth::Removal)?;
@@ -117,6 +121,10 @@ pub fn set_times_at(
     path: String,
     times: Times,
 ) -> Started<()> {
+    if let Some(started) = modes::begin(files, fd, Some((flags, &path)), times) {
+        return started;
+    }
+
     match files.find(fd, &path)? {
         Some(Entry::Memory(_)) => Err(FileError::ReadOnly.into()),
         Some(Entry::HostFile { number, file }) => {
@@ -133,7 +141,8 @@ pub fn set_times_at(
     }
 }
 
-pub fn create_directory_at(files: &FilesView<'_>, fd: &Fd, path: String) -> Started<()> {
+pub fn create_directory_at(files: &mut FilesView<'_>, fd: &Fd, path: String) -> Started<()> {
+    let mode = files.modes.take_next(modes::NEW_FOLDER);
     files.check_create_directory(fd, &path)?;
     let (locks, tag) = (files.locks.clone(), files.mount_tags.get(fd));
     let recorder = files.mount_tags.recorder(fd);
@@ -154,7 +163,14 @@ pub fn create_directory_at(files: &FilesView<'_>, fd: &Fd, path: String) -> Star
                     Some(database) => database.lock(wasi, &fd).await?,
                     None => None,
                 };
-                wasi.create_directory_at(fd, path.clone()).await?;
+                let parent = Fd::new_borrow(fd.rep());
+                wasi.create_directory_at(parent, path.clone()).await?;
+                // The folder exists, so its creation must be recorded whatever happens here.
+                if let Some(mode) = mode
+                    && let Ok(new) = modes::open(wasi, fd, PathFlags::empty(), path.clone()).await
+                {
+                    modes::set(file_of(&new), mode).ok();
+                }
                 FsResult::Ok(locked)
             };
             match create.await {

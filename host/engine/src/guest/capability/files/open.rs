@@ -11,7 +11,7 @@ use super::descriptors::Permit;
 use super::space::Growth;
 use super::tree::{Entry, FileError, OpenRequest};
 use super::wasi::{Started, known, start};
-use super::{Fd, FilesView, file_of};
+use super::{Fd, FilesView, file_of, modes};
 
 /// A file or folder that is open, but for which the guest has no handle yet.
 pub enum Opened {
@@ -32,6 +32,7 @@ pub fn begin(
     mode: DescriptorFlags,
 ) -> Started<Opened> {
     let request = open_request(open, mode);
+    let permissions = files.modes.take_next(modes::NEW_FILE);
     let in_tree = files
         .node(fd)
         .map(|folder| folder.open(&path, request))
@@ -68,12 +69,23 @@ pub fn begin(
             change.inspect_entry((&space.file, &path));
         }
 
+        let mut permissions = permissions.filter(|_| request.create);
+        if permissions.is_some() && !request.exclusive {
+            let found = wasi.stat_at(Fd::new_borrow(fd.rep()), flags, path.clone());
+            let is_new = found.await.is_err();
+            permissions = permissions.filter(|_| is_new);
+        }
+
         let descriptor = match wasi.open_at(fd, flags, path.clone(), open, mode).await {
             Ok(opened) => wasi.table.delete(opened)?,
             Err(_) if is_full => return Err(FileError::NoSpace.into()),
             Err(error) => return Err(error),
         };
 
+        // A file system without modes refuses this, and Linux creates the file there too.
+        if let Some(permissions) = permissions {
+            modes::set(file_of(&descriptor), permissions).ok();
+        }
         if let Some(quota) = &space.quota {
             quota.watch(file_of(&descriptor));
             if request.write {

@@ -1,16 +1,14 @@
-//! File locks, modes and the cause of a failed write, which WASI lacks. An adapter requests them with the call `advise`.
+//! File locks and the cause of a failed write, which WASI lacks. An adapter requests them with the call `advise`.
 //!
 //! An interface of our own could not name the file, because the C library of a guest keeps its handles to itself. So the
 //! offset of `advise` chooses a request, far beyond the end of any file, and the length is its argument. Images carry
 //! their adapter, so the numbers never change.
-use std::fs::{File, Permissions, TryLockError};
-use std::os::unix::fs::PermissionsExt;
+use std::fs::{File, TryLockError};
 
-use wasmtime_wasi::FsPerms;
-use wasmtime_wasi::filesystem::Descriptor;
 use wasmtime_wasi::p2::FsResult;
 use wasmtime_wasi::p2::bindings::filesystem::types::ErrorCode;
 
+use super::locks::linux::{RangeLock, try_lock_range};
 use super::space::Growth;
 use super::wasi::{Started, start};
 use super::{Fd, FilesView, file_of};
@@ -19,30 +17,47 @@ use super::{Fd, FilesView, file_of};
 const PROBE: u64 = 1 << 62;
 /// As `flock` with `LOCK_NB`. The argument is `LOCK_SH`, `LOCK_EX` or `LOCK_UN` of Linux.
 const LOCK: u64 = PROBE + 1;
-/// As `fchmod`.
-const MODE: u64 = PROBE + 2;
 /// Fails if so many more bytes do not fit. The C library reports every failed write as `EIO`.
 const SPACE: u64 = PROBE + 3;
+/// As `lockf` with `LOCK_NB`. The offset is `PROBE`, plus the start, plus this for a shared lock, twice this for an
+/// exclusive one, or three times this for none. The argument is the length.
+const RANGE: u64 = 1 << 58;
 
 /// Returns `None` for ordinary advice.
 pub fn begin(files: &FilesView<'_>, fd: &Fd, offset: u64, argument: u64) -> Option<Started<()>> {
     match offset {
         PROBE => Some(Err(ErrorCode::Already.into())),
-        LOCK => Some(lock(files, fd, argument)),
-        MODE => Some(set_mode(files, fd, argument)),
+        LOCK => Some(lock(files, fd, move |file| try_lock(file, argument))),
         SPACE => Some(check_space(files, fd, argument)),
-        _ => None,
+        _ => {
+            let kind = match offset.checked_sub(PROBE)? / RANGE {
+                1 => RangeLock::Shared,
+                2 => RangeLock::Exclusive,
+                3 => RangeLock::Released,
+                _ => return None,
+            };
+            let take =
+                move |file: &File| match try_lock_range(file, kind, offset % RANGE, argument)? {
+                    true => Ok(()),
+                    false => Err(ErrorCode::WouldBlock.into()),
+                };
+            Some(lock(files, fd, take))
+        }
     }
 }
 
 /// The lock is that of Linux, so it also holds against programs of the machine, and ends when the file is closed.
-fn lock(files: &FilesView<'_>, fd: &Fd, operation: u64) -> Started<()> {
+fn lock(
+    files: &FilesView<'_>,
+    fd: &Fd,
+    take: impl FnOnce(&File) -> FsResult<()> + Send + 'static,
+) -> Started<()> {
     // All instances of a task share the descriptor of a single mounted file, and so would share its lock.
     if files.node(fd).is_some() || files.mount_tags.get(fd).is_none() {
         return Err(ErrorCode::NoLock.into());
     }
     start(files, fd, async move |wasi, fd| {
-        try_lock(file_of(wasi.table.get(&fd)?), operation)
+        take(file_of(wasi.table.get(&fd)?))
     })
 }
 
@@ -65,26 +80,5 @@ fn check_space(files: &FilesView<'_>, fd: &Fd, bytes: u64) -> Started<()> {
         let (offset, bytes) = (None, bytes.min(u32::MAX.into()));
         drop(space.take(Growth::Write { offset, bytes })?);
         Ok(())
-    })
-}
-
-/// The node must still be able to copy and remove the file, so its user keeps access. There is no bit such as setuid.
-fn set_mode(files: &FilesView<'_>, fd: &Fd, mode: u64) -> Started<()> {
-    let space = files.space(fd)?;
-    let permissions = match files.descriptor(fd)? {
-        Descriptor::File(file) => file.perms,
-        Descriptor::Dir(folder) => folder.perms,
-    };
-    if permissions == FsPerms::ReadOnly {
-        return Err(ErrorCode::ReadOnly.into());
-    }
-
-    start(files, fd, async move |_, _| {
-        let kept = match space.file.metadata()?.is_dir() {
-            true => 0o700,
-            false => 0o600,
-        };
-        let permissions = Permissions::from_mode((mode & 0o777) as u32 | kept);
-        Ok(space.file.set_permissions(permissions)?)
     })
 }

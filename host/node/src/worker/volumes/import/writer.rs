@@ -145,7 +145,7 @@ impl Writer<'_> {
         let change = self.begin(Need::Entry, ENTRY_BYTES)?;
         let flags = OFlags::WRONLY | OFlags::CREATE | OFlags::EXCL | OFlags::CLOEXEC;
         let file = File::from(openat(&self.top, INCOMING, flags, Mode::RUSR | Mode::WUSR)?);
-        // A task cannot change a mode, so it must be able to read and write the file.
+        // The node and its tasks must be able to read and write the file.
         let changed = fchmod(&file, Mode::from_raw_mode(mode & 0o777 | 0o600));
 
         let at = (&self.top, INCOMING);

@@ -40,6 +40,7 @@ func main() {
 		}
 		failures()
 		surroundings()
+		modes()
 		fairness()
 	}
 }
@@ -114,6 +115,23 @@ func surroundings() {
 	defer stop()
 	syscall.Kill(os.Getpid(), syscall.SIGTERM)
 	<-stopping.Done()
+}
+
+func modes() {
+	folder := must(os.MkdirTemp("", ""))
+	defer os.RemoveAll(folder)
+	syscall.Umask(0o022)
+	os.WriteFile(folder+"/key", nil, 0o600)
+	os.WriteFile(folder+"/key", nil, 0o644)
+	os.Mkdir(folder+"/folder", 0o750)
+	must(os.Create(folder + "/open")).Chmod(0o740)
+	os.WriteFile(folder+"/changed", nil, 0o644)
+	fmt.Println(os.Chmod(folder+"/changed", 0o604), os.IsNotExist(os.Chmod(folder+"/absent", 0o600)), syscall.Umask(0o027))
+	os.WriteFile(folder+"/masked", nil, 0o777)
+
+	for _, entry := range must(os.ReadDir(folder)) {
+		fmt.Println(entry.Name(), must(entry.Info()).Mode())
+	}
 }
 
 // The network works beside goroutines that are always busy.

@@ -15,6 +15,13 @@ use super::super::tree::{Entry, OpenRequest};
 use super::super::{Fd, FilesView, file_of};
 use super::SUFFIX;
 
+#[derive(Clone, Copy)]
+pub enum RangeLock {
+    Shared,
+    Exclusive,
+    Released,
+}
+
 /// The database that a lock folder belongs to, if a program of the machine can have it open.
 pub enum Database {
     /// It is mounted as a single file.
@@ -72,7 +79,9 @@ impl Database {
         }
         let path = format!("/proc/self/fd/{}", file.as_raw_fd());
         match File::options().read(true).write(true).open(path) {
-            Ok(file) if try_lock(&file)? => Ok(Some(file)),
+            Ok(file) if try_lock_range(&file, RangeLock::Exclusive, 1 << 30, 512)? => {
+                Ok(Some(file))
+            }
             Ok(_) => Err(ErrorCode::Exist.into()),
             Err(error) if matches!(error.raw_os_error(), Some(libc::EACCES | libc::EROFS)) => {
                 Ok(None)
@@ -82,17 +91,27 @@ impl Database {
     }
 }
 
-/// Returns `false` if another program has a lock.
+/// Returns `false` if another program has a lock. The length 0 means all bytes from the start on.
 #[cfg(target_os = "linux")]
-fn try_lock(file: &File) -> std::io::Result<bool> {
+pub fn try_lock_range(
+    file: &File,
+    kind: RangeLock,
+    start: u64,
+    length: u64,
+) -> std::io::Result<bool> {
     use nix::errno::Errno;
     use nix::fcntl::{FcntlArg, fcntl};
 
+    let kind = match kind {
+        RangeLock::Shared => libc::F_RDLCK,
+        RangeLock::Exclusive => libc::F_WRLCK,
+        RangeLock::Released => libc::F_UNLCK,
+    };
     let range = libc::flock {
-        l_type: libc::F_WRLCK as i16,
+        l_type: kind as i16,
         l_whence: libc::SEEK_SET as i16,
-        l_start: 1 << 30,
-        l_len: 512,
+        l_start: start.cast_signed(),
+        l_len: length.cast_signed(),
         l_pid: 0,
     };
     match fcntl(file, FcntlArg::F_OFD_SETLK(&range)) {
@@ -104,6 +123,6 @@ fn try_lock(file: &File) -> std::io::Result<bool> {
 
 /// No node runs on other systems.
 #[cfg(not(target_os = "linux"))]
-fn try_lock(_: &File) -> std::io::Result<bool> {
+pub fn try_lock_range(_: &File, _: RangeLock, _: u64, _: u64) -> std::io::Result<bool> {
     Ok(true)
 }
