@@ -247,7 +247,7 @@ fn a_worker_reaches_the_files_of_the_volumes_that_it_holds() {
 
 #[test]
 fn a_database_is_not_copied_without_its_log() {
-    let cluster = Cluster::with_workers(0);
+    let cluster = Cluster::with_workers(1);
     let manager = &cluster.nodes[0];
     start_files(manager, "");
     shell(

@@ -97,23 +97,23 @@ function writerTo(name: string, fd: number): (text: string) => void {
   };
 }
 
-/** The reaction that this adds runs just before that of the `await` which gets the result. */
-function carry(value: unknown): Promise<unknown> {
-  const [promise, { context }] = [Promise.resolve(value), state];
+/** The reaction that this adds runs just before that of the `await` which gets the result, if `Kind` is of its realm. */
+function carry(value: unknown, Kind = Promise): Promise<unknown> {
+  const [promise, { context }] = [Kind.resolve(value), state];
   const restore = (): unknown => (state.context = context);
   then.call(promise, restore, restore);
   return promise;
 }
 
-function carryEach(values: Loose): AsyncIterable<unknown> {
+function carryEach(values: Loose, Kind = Promise): AsyncIterable<unknown> {
   const inner =
     values[Symbol.asyncIterator]?.() ??
     (async function* () {
       yield* values;
     })();
   const outer = {
-    next: (): Loose => carry(inner.next()),
-    return: inner.return && ((value: unknown): Loose => carry(inner.return(value))),
+    next: (): Loose => carry(inner.next(), Kind),
+    return: inner.return && ((value: unknown): Loose => carry(inner.return(value), Kind)),
   };
   return { [Symbol.asyncIterator]: () => outer };
 }

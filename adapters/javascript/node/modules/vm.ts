@@ -56,7 +56,7 @@ function createContext(sandbox: Loose = {}, options?: Loose): object {
   correctDates(global);
   for (const name of [CARRY, CARRY_EACH, CARRY_IN_TEXT]) {
     // A function from outside would give the context a constructor that compiles texts.
-    const wrap = evaluate("(call) => (value) => call(value)", "");
+    const wrap = evaluate("((Kind) => (call) => (value) => call(value, Kind))(Promise)", "");
     Object.defineProperty(global, name, { value: wrap(Reflect.get(globalThis, name)) });
   }
   if ((options?.codeGeneration ?? options?.contextCodeGeneration)?.strings === false) forbidStrings(evaluate);

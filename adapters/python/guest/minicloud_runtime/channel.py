@@ -112,6 +112,8 @@ class Channel:
                 self.input, self.output = self.socket.finish_connect()
                 self.end_progress(None)
             except Err as error:
+                # The bindings leave a cycle, which would keep the socket open after its last reference has gone.
+                error.with_traceback(None)
                 if error.value != network.ErrorCode.WOULD_BLOCK:
                     self.end_progress(socket_error(error.value))
             return
@@ -138,6 +140,7 @@ class Channel:
             try:
                 self.received = self.input.read(READ_BYTES)
             except Err as error:
+                error.with_traceback(None)
                 self.has_ended = True
                 # Like the standard module `ssl`, accept a peer that closes without announcing it.
                 failed = isinstance(error.value, streams.StreamError_LastOperationFailed)

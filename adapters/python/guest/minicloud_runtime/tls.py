@@ -78,7 +78,13 @@ class SSLContext:
             raise NotImplementedError("only stream sockets are supported")
 
         name = server_name(server_side, server_hostname)
-        self._policy.check(self)
+        try:
+            self._policy.check(self)
+        except OSError:
+            # As after a failed handshake. A server would otherwise wait for one.
+            sock.close()
+            raise
+
         secure: SSLSocket = SSLSocket(sock.family)
         secure.context, secure.server_hostname = self, name
         secure.adopt(sock)
