@@ -7,7 +7,7 @@ mod volumes;
 
 use std::collections::BTreeMap;
 
-use minicloud_core::image_sections::{SHELL_FILE, append_root};
+use minicloud_core::image_sections::{MODES_FILE, SHELL_FILE, append_root};
 use minicloud_shell::Process;
 
 use crate::routes::site::assert_contains;
@@ -36,6 +36,7 @@ fn with_image(cluster: Cluster) -> Cluster {
             std::fs::read(guest("shell")).unwrap(),
         ),
         (Process::FILE.to_owned(), process.encode()),
+        (MODES_FILE.to_owned(), "600 /app/page\0".into()),
         ("entry.sh".to_owned(), ENTRY.into()),
         ("app/page".to_owned(), "of the image".into()),
         ("app/empty/".to_owned(), Vec::new()),
@@ -68,6 +69,9 @@ fn commands_run_with_their_exit_codes() {
         ),
         "PREPARED\n3 /app"
     );
+    let looping =
+        "seq 3 | while read n; do fail 0 2>/dev/null; echo $n; done; seq 2 | (upper; cat)";
+    assert_eq!(sh(node, "", looping), "1\n2\n3\n1\n2");
     assert_eq!(
         sh(node, "--entrypoint '' --workdir /new", "pwd; ls /app"),
         "/new\ndata\nempty\npage"

@@ -54,6 +54,7 @@ var edits = []edit{
 	{"syscall/syscall_wasip1.go", "func Umask(", "func _("},
 	{"syscall/syscall_wasip1.go", "func SetNonblock(", "func setFileNonblock("},
 	{"syscall/syscall_wasip1.go", "func (e Errno) Error(", "func (e Errno) capitalised("},
+	{"syscall/syscall_wasip1.go", "func Getpid(", "func _("},
 	{"syscall/syscall_wasip1.go", "func Kill(", "func terminate("},
 	{"syscall/syscall_wasip1.go", "func StartProcess(", "func _("},
 	{"syscall/syscall_wasip1.go", "func Sysctl(", "func _("},
@@ -68,8 +69,8 @@ var edits = []edit{
 	{"syscall/fs_wasip1.go", "var oflags oflags", "defer BeginOpening(openmode, perm).Unlock(); var oflags oflags"},
 	{"syscall/fs_wasip1.go", "errno := path_create_directory(", "defer BeginOpening(O_CREATE, perm).Unlock(); errno := path_create_directory("},
 	{"internal/syscall/unix/at_wasip1.go", "return errnoErr(path_create_directory(", "defer syscall.BeginOpening(syscall.O_CREATE, mode).Unlock(); return errnoErr(path_create_directory("},
-	{"os/stat_wasip1.go", "fs.mode |= 0700", "fs.mode |= FileMode(fs.sys.Mode)"},
-	{"os/stat_wasip1.go", "fs.mode |= 0600", "fs.mode |= FileMode(fs.sys.Mode)"},
+	{"os/stat_wasip1.go", "fs.mode |= 0700", "fs.mode |= FileMode(fs.sys.Mode)&ModePerm | FileMode(fs.sys.Mode>>9)*ModeSticky"},
+	{"os/stat_wasip1.go", "fs.mode |= 0600", "fs.mode |= FileMode(fs.sys.Mode) & ModePerm"},
 
 	{"syscall/os_wasip1.go", oldExit, newExit},
 	{"syscall/fs_wasip1.go", `Getenv("PWD")`, "initialFolder()"},

@@ -24,7 +24,7 @@ pub fn has_support() -> bool {
     HAS_SUPPORT.load(Ordering::Relaxed)
 }
 
-/// Gives the next call that opens a file or creates a folder its mode argument.
+/// Gives the next call that may create a file or folder its mode argument.
 pub fn set_next(mode: u32) -> io::Result<()> {
     if !has_support() {
         return Ok(());
@@ -44,7 +44,7 @@ pub fn of(metadata: &Metadata) -> Option<u32> {
     // On WASI, this is the time of the last change of status.
     let changed = metadata.created().ok().filter(|_| has_support())?;
     let since = changed.duration_since(SystemTime::UNIX_EPOCH).ok()?;
-    Some(since.subsec_nanos() % 1_000)
+    Some(since.subsec_nanos() % 10_000)
 }
 
 fn send(file: &File, request: u64, argument: u32) -> io::Result<()> {

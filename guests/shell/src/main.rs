@@ -4,7 +4,6 @@
 mod task;
 mod volumes;
 
-use std::collections::BTreeMap;
 use std::fs;
 
 use minicloud_shell::{Process, Shell, System, Target};
@@ -29,7 +28,6 @@ mod bindings {
 
 /// Where the engine shows the unchanged image.
 const IMAGE: &str = "/.image";
-const ZONE_FILE: &str = "/etc/localtime";
 /// The exit code of Docker for a task that it cannot start.
 const NOT_STARTED: u8 = 125;
 
@@ -65,22 +63,7 @@ fn run(task: &mut Task) -> Result<u8, String> {
     if args.is_empty() {
         return Err("the image has no command: give the service one".to_owned());
     }
-    let env: BTreeMap<_, _> = process.env.into_iter().chain(std::env::vars()).collect();
-    let reads_zone_file =
-        task.package().is_none() && !task.has_program("node") && !task.has_program("ruby");
-    if !reads_zone_file
-        && env.get("TZ").is_none_or(|it| it.ends_with(ZONE_FILE))
-        && has_local_zone()
-    {
-        return Err(format!(
-            "JavaScript and Ruby do not read the time zone from {ZONE_FILE}: set TZ to its name, or to UTC"
-        ));
-    }
+    let env = process.env.into_iter().chain(std::env::vars()).collect();
+    task.process.check_zone(task, &env)?;
     Ok(Shell::new(task, env, &folder).run(&args))
-}
-
-/// The last line of such a file is its rule. See RFC 9636.
-fn has_local_zone() -> bool {
-    let is_utc = |zone: &[u8]| zone.ends_with(b"\nUTC0\n") || zone.ends_with(b"\nGMT0\n");
-    fs::read(ZONE_FILE).is_ok_and(|zone| zone.starts_with(b"TZif") && !is_utc(&zone))
 }

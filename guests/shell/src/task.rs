@@ -12,10 +12,14 @@ use crate::bindings::minicloud::shell::programs;
 use crate::bindings::minicloud::task::lifecycle;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
+/// `host/engine/src/programs/streams.rs` describes these.
+const STREAMS_VARIABLE: &str = "MINICLOUD_STREAMS";
+const UNREAD_MARK: &[u8] = b"\0unread\0";
 
 #[derive(Default)]
 pub struct Task {
     pub process: Process,
+    unread_input: Option<usize>,
 }
 
 impl System for Task {
@@ -129,7 +133,12 @@ impl System for Task {
         self.process.package.as_ref()
     }
 
-    fn start(&mut self, program: Program) -> u32 {
+    fn start(&mut self, mut program: Program) -> u32 {
+        if program.input.is_some() || program.has_one_sink {
+            let sinks = if program.has_one_sink { "one" } else { "two" };
+            program.env.insert(STREAMS_VARIABLE.into(), sinks.into());
+        }
+
         let target = |target| match target {
             Target::Output => programs::Target::Output,
             Target::Errors => programs::Target::Errors,
@@ -153,11 +162,18 @@ impl System for Task {
             output,
             errors,
         } = programs::wait(program);
+        let report = errors.strip_suffix(UNREAD_MARK);
+        let report = report.and_then(<[u8]>::split_last_chunk);
+        self.unread_input = report.map(|(_, count)| u32::from_le_bytes(*count) as usize);
         Outcome {
             code,
             output,
-            errors,
+            errors: report.map_or(&*errors, |(own, _)| own).to_vec(),
         }
+    }
+
+    fn unread_input(&self) -> Option<usize> {
+        self.unread_input
     }
 
     /// The script ends, because in a container the command would have had an effect.

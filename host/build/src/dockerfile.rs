@@ -145,8 +145,21 @@ impl Evaluator<'_, '_> {
             stage.process.env.entry("HOME".to_owned()).or_insert(home);
         }
         stage.process.accept(&self.options.skip);
+        self.check_links(&stage);
+        self.check_unset(&stage);
+        stage.process.modes = stage.files.modes.clone();
         self.finish_go(&mut stage);
         self.recipe.stage = stage;
+    }
+
+    /// In Docker, a variable that the service names without a value hides that of the image.
+    fn check_unset(&mut self, stage: &Stage) {
+        let unset = self.options.start.iter().flat_map(|start| &start.unset);
+        for name in unset.filter(|name| stage.process.env.contains_key(*name)) {
+            let written = format!("ENV {name}");
+            let remedy = "the service names it without a value, which would remove it, so give it a value or leave it out there";
+            self.refuse(&KEYS.refuse("unset", &written, remedy));
+        }
     }
 
     /// Finds a stage among the first `count` by its name or number.

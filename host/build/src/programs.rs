@@ -11,7 +11,7 @@ pub mod start;
 pub mod tree;
 
 use anyhow::anyhow;
-use minicloud_core::image_sections::{SHELL_FILE, append_reuse, append_root};
+use minicloud_core::image_sections::{MODES_FILE, SHELL_FILE, append_reuse, append_root};
 use minicloud_shell::Process;
 
 use crate::folder::Files;
@@ -24,6 +24,13 @@ pub fn image(
 ) -> anyhow::Result<Vec<u8>> {
     files.insert(SHELL_FILE.to_owned(), minicloud_bundled::shell());
     files.insert(Process::FILE.to_owned(), process.encode());
+    if !process.modes.is_empty() {
+        let entries = process
+            .modes
+            .iter()
+            .map(|(path, mode)| format!("{mode:o} {path}\0"));
+        files.insert(MODES_FILE.to_owned(), String::from_iter(entries).into());
+    }
 
     // With this, a node of version 0.4 calls `prepare`, which explains that the node is too old.
     append_reuse(&mut interpreter);

@@ -18,6 +18,8 @@ pub const FILES_FOLDER: &str = "/app";
 
 /// The folder of [`Sections::root`] with what the build has generated. A task gets no copy of it.
 pub const SUPPORT_FOLDER: &str = ".minicloud";
+/// The modes of some files in [`Sections::root`], each as in `600 /app/key` and followed by a zero byte. Since version 0.6.
+pub const MODES_FILE: &str = ".minicloud/modes";
 /// The component in [`Sections::root`] that starts the programs of the image.
 pub const SHELL_FILE: &str = ".minicloud/shell.wasm";
 

@@ -196,7 +196,7 @@ pub struct NodeEndpoint {
     /// Whether the availability of the node is `drain`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_drained: bool,
-    /// Whether the cluster has version 0.6, so that the node may send new modes of files to the copies of a volume.
+    /// Whether the node has version 0.6, and so can read a new mode of a file in the log of a volume.
     #[serde(default)]
     pub copies_modes: bool,
 }

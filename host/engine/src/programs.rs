@@ -3,6 +3,7 @@
 //!
 //! A service is ready when one of its programs serves or says so. Until then, an update keeps the old task.
 mod restarts;
+mod streams;
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
@@ -17,7 +18,6 @@ use minicloud_core::task::{Exit, LogStream};
 use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, sleep};
-use wasmtime_wasi::p2::pipe::MemoryOutputPipe;
 
 use crate::cpu::scheduler::Turn;
 use crate::error::EngineError;
@@ -29,11 +29,11 @@ use crate::guest::{command, trap};
 use crate::http::instance::{Ended, Serving, run_program};
 use crate::http::server::Server;
 use crate::limits::{
-    INSTANCES_PER_TASK_MAX, PREPARATION_TIME_MAX, PROGRAM_OUTPUT_BYTES_MAX, PROGRAM_READY_DELAY,
-    PROGRAMS_PER_TASK_MAX,
+    INSTANCES_PER_TASK_MAX, PREPARATION_TIME_MAX, PROGRAM_READY_DELAY, PROGRAMS_PER_TASK_MAX,
 };
 use crate::spec::RunSpec;
 use crate::task::Gate;
+use streams::Streams;
 
 /// The exit code of a program that has trapped, as for `abort`.
 const TRAPPED: u8 = 134;
@@ -172,9 +172,11 @@ impl Programs {
             program.args.remove(0);
         }
 
+        let streams = Streams::take_from(&mut program);
         let invocation = Invocation {
             role: if program.is_last { "last" } else { "step" },
-            captured: [(); 2].map(|()| MemoryOutputPipe::new(PROGRAM_OUTPUT_BYTES_MAX)),
+            input: streams.input.clone(),
+            captured: streams.captured.clone(),
             program,
         };
 
@@ -195,13 +197,7 @@ impl Programs {
             }
         };
         *self.trap.lock() = Some(exit).filter(|exit| matches!(exit, Exit::Trapped { .. }));
-
-        let [output, errors] = invocation.captured.map(|pipe| pipe.contents().to_vec());
-        Outcome {
-            code,
-            output,
-            errors,
-        }
+        streams.into_outcome(code)
     }
 
     async fn command(&self, command: Component) -> Exit {

@@ -374,7 +374,8 @@ impl Records<'_> {
         if has_new_times {
             self.add(Record::SetTimes { id, times })?;
         }
-        if has_new_mode && self.host.copies_modes() {
+        // No record creates the top folder, so a repair could not pass its mode on.
+        if has_new_mode && id != ROOT && self.host.copies_modes() {
             self.add(Record::SetMode { id, mode })?;
         }
         Ok(())

@@ -15,7 +15,6 @@ use crate::limits::COPIED_ENTRIES_MAX;
 use crate::record::{FileId, Kind, Place, ROOT, Record, Times, invalid};
 pub use paths::{LastLink, Step};
 
-const ROOT_MODE: u32 = 0o755;
 const NAME_BYTES_MAX: usize = 255;
 const TARGET_BYTES_MAX: usize = 4_095;
 const NANOS_PER_SECOND: u32 = 1_000_000_000;
@@ -50,7 +49,7 @@ pub struct Node {
 impl Default for Tree {
     fn default() -> Tree {
         Tree {
-            nodes: [(ROOT, Node::new(Kind::Folder, ROOT_MODE))].into(),
+            nodes: [(ROOT, Node::new(Kind::Folder, 0o755))].into(),
             entries: BTreeMap::new(),
             places: BTreeSet::new(),
             extra_bytes: 0,
@@ -147,10 +146,6 @@ impl Tree {
             id: ROOT,
             times: self.nodes[&ROOT].times,
         }];
-        let mode = self.nodes[&ROOT].mode;
-        if mode != ROOT_MODE {
-            records.push(Record::SetMode { id: ROOT, mode });
-        }
 
         let mut seen = BTreeSet::new();
         for step in self.walk() {

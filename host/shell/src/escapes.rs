@@ -8,6 +8,10 @@ pub enum Escapes {
 }
 
 pub fn unescaped(text: &str, escapes: Escapes) -> String {
+    String::from_utf8_lossy(&unescaped_bytes(text, escapes)).into_owned()
+}
+
+pub fn unescaped_bytes(text: &str, escapes: Escapes) -> Vec<u8> {
     let (mut bytes, mut rest) = (Vec::new(), text.as_bytes());
     while let Some(&first) = rest.split_off_first() {
         let ([next, after @ ..], b'\\') = (rest, first) else {
@@ -39,7 +43,7 @@ pub fn unescaped(text: &str, escapes: Escapes) -> String {
         }
         rest = remaining;
     }
-    String::from_utf8_lossy(&bytes).into_owned()
+    bytes
 }
 
 /// Returns the value of the first digits, and the text after them.

@@ -3,7 +3,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use minicloud_keys::SKIP_VARIABLE;
 
-use crate::Package;
+use crate::{Package, System};
+
+const ZONE_FILE: &str = "/etc/localtime";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
@@ -17,6 +19,8 @@ pub struct Process {
     pub programs: BTreeSet<String>,
     /// The lines of a Procfile, by their names.
     pub lines: BTreeMap<String, String>,
+    /// The modes of the files that the Dockerfile has closed to other users. The node reads them from a file of their own.
+    pub modes: BTreeMap<String, u32>,
     /// Set in an image with JavaScript.
     pub package: Option<Package>,
 }
@@ -67,6 +71,29 @@ impl Process {
     pub fn has_program(&self, name: &str) -> bool {
         let plain = name.trim_end_matches(|c: char| c.is_ascii_digit() || c == '.');
         self.programs.contains(name) || self.programs.contains(plain)
+    }
+
+    /// Returns the problem if the task has a time zone that its language would not read.
+    pub fn check_zone(
+        &self,
+        system: &dyn System,
+        env: &BTreeMap<String, String>,
+    ) -> Result<(), String> {
+        let needs_name =
+            self.package.is_some() || self.has_program("node") || self.has_program("ruby");
+        if !needs_name || env.get("TZ").is_some_and(|it| !it.ends_with(ZONE_FILE)) {
+            return Ok(());
+        }
+
+        // The last line of such a file is its rule. See RFC 9636.
+        let zone = system.read(ZONE_FILE).unwrap_or_default();
+        if !zone.starts_with(b"TZif") || zone.ends_with(b"\nUTC0\n") || zone.ends_with(b"\nGMT0\n")
+        {
+            return Ok(());
+        }
+        Err(format!(
+            "JavaScript and Ruby do not read the time zone from {ZONE_FILE}: set TZ to its name, or to UTC"
+        ))
     }
 
     /// Each entry is a kind, a name and a value, and each of those ends with a zero byte.

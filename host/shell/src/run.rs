@@ -14,7 +14,7 @@ use crate::commands::USUAL_MASK;
 use crate::limits::NESTING_MAX;
 use crate::syntax::{Chain, Command, Condition, Kind, List, Pipeline};
 use crate::{FileKind, Refusal, System, parse, path};
-use streams::Streams;
+use streams::{Buffer, Streams};
 
 /// In an image with this file, `sh` behaves like that of BusyBox, and otherwise like dash.
 pub const ALPINE_FILE: &str = "/etc/alpine-release";
@@ -26,6 +26,8 @@ pub struct Shell<'a> {
     pub(crate) system: &'a mut dyn System,
     pub(crate) state: State,
     pub(crate) streams: Streams,
+    /// The last input of which nobody knows how much a program has read.
+    unknown_input: Option<Buffer>,
     /// The programs in the background.
     pub(crate) jobs: Vec<u32>,
     /// When each `sleep` in the background ends, by its number in `jobs`.
@@ -117,6 +119,7 @@ impl<'a> Shell<'a> {
             system,
             state,
             streams: Streams::default(),
+            unknown_input: None,
             jobs: Vec::new(),
             sleeps: BTreeMap::new(),
             frames: Vec::new(),

@@ -25,7 +25,7 @@ pub trait System {
         false
     }
 
-    /// Returns `None` where files have no modes, as in a build.
+    /// Returns `None` if the mode is unknown, as on a node older than 0.6.
     fn mode(&self, _path: &str) -> io::Result<Option<u32>> {
         Ok(None)
     }
@@ -52,6 +52,10 @@ pub trait System {
     /// Returns a number for [`System::wait`].
     fn start(&mut self, program: Program) -> u32;
     fn wait(&mut self, program: u32) -> Outcome;
+    /// How many bytes of its input the program of the last `wait` has left, if that is known.
+    fn unread_input(&self) -> Option<usize> {
+        None
+    }
 
     /// Reports what the shell cannot do. Returns whether the script continues as if it had succeeded.
     fn refuse(&mut self, refusal: Refusal) -> bool;
@@ -102,6 +106,8 @@ pub struct Program {
     pub input: Option<Vec<u8>>,
     pub output: Target,
     pub errors: Target,
+    /// Whether both outputs go to one file or pipe, in which their order matters.
+    pub has_one_sink: bool,
     /// Whether the script ends with this program. Those before it only prepare the task.
     pub is_last: bool,
 }

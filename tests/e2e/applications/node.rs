@@ -499,4 +499,9 @@ fn a_dispatcher_or_a_zone_file_that_would_be_ignored_is_an_error() {
     let running = |flags: &str| format!("run --rm {flags} --mount {mount} app node -e 0");
     assert_contains(&shop.refused(&running("")), "set TZ");
     shop.ok(&running("-e TZ=Asia/Tokyo"));
+    shop.write(
+        "compose.yml",
+        "services: {web: {build: ., volumes: ['./zone:/etc/localtime:ro']}}",
+    );
+    assert_contains(&shop.refused("compose check"), "set TZ");
 }

@@ -9,8 +9,7 @@ use crate::routes::site::{Site, assert_contains};
 use crate::support::programs::{Background, installed};
 use crate::support::{http, quote, wait_for, wait_until};
 
-const PARTS: &str =
-    "thread_locals asgiref appending locks local_time annotations variables metrics tls sentry";
+const PARTS: &str = "thread_locals asgiref appending locks local_time formats annotations variables metrics tls sentry";
 
 fn project() -> Option<Shop> {
     let site = Site::start(1).filter(|_| installed(&["openssl", "python3"]))?;
@@ -113,6 +112,14 @@ fn a_script_prints_the_same() {
         "Read-only",
     );
 
+    let mixing =
+        "python -uc 'import sys; print(1); print(2, file=sys.stderr); print(3)' 2>&1 | cat";
+    let script = quote(format!("seq 2 | while read n; do {mixing}; done"));
+    assert_eq!(
+        shop.ok(&format!("run --rm app sh -c {script}")),
+        "1\n2\n3\n".repeat(2)
+    );
+
     let filling =
         "python -c 'import pathlib; pathlib.Path(\"/small/a\").write_bytes(bytes(3_000_000))'";
     let mount = "--mount type=tmpfs,target=/small,size=1m";
@@ -126,6 +133,10 @@ fn tasks_share_their_locks_and_no_random_values() {
     let Some(shop) = built() else { return };
     let random_part = "run --rm app python -c 'import bson; print(str(bson.ObjectId())[8:18])'";
     assert_ne!(shop.ok(random_part), shop.ok(random_part));
+    let process = "python -c 'import os; print(os.getpid())'";
+    let twice = quote(format!("{process}; {process}"));
+    let ids = shop.ok(&format!("run --rm app sh -c {twice}"));
+    assert_eq!(BTreeSet::from_iter(ids.lines()).len(), 2, "{ids}");
 
     shop.write("data/count", "0000");
     let counting = format!(

@@ -424,3 +424,14 @@ fn why_names_an_external_server_that_is_down() {
         ],
     );
 }
+
+#[test]
+fn braces_in_a_variable_reach_the_task() {
+    let cluster = cluster();
+    let compose = compose(
+        &cluster,
+        "services: {web: {image: app, environment: {PASSWORD: 'a{{b9', SUBJECT: 'Dear {{name}}'}}}",
+    );
+    let printed = cluster.nodes[0].ok(&format!("{compose} run --rm web printenv PASSWORD SUBJECT"));
+    assert_eq!(printed.trim(), "a{{b9\nDear {{name}}");
+}

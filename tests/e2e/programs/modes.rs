@@ -6,7 +6,7 @@ use crate::support::{Cluster, quote};
 use crate::volume_data::shell;
 
 const SCRIPT: &str = "echo a > plain; echo a > key; chmod 600 key; cp key copy; cp plain old; cp key old; \
-    mkdir -m 750 folder; mkdir -p tree/inner; touch tree/inner/file; chmod -R go-rx tree; cp -r tree again; \
+    mkdir -m 750 folder; mkdir -m 1777 sticky; chmod g-w sticky; mkdir -p tree/inner; touch tree/inner/file; chmod -R go-rx tree; cp -r tree again; \
     (umask 077; echo a > masked; mkdir private; cp -p plain kept; sh -c 'touch nested'); touch later; \
     umask 027; chmod +x later; echo a >> plain; touch /tmp/moved; chmod 604 /tmp/moved; mv /tmp/moved .";
 const LIST: &str = "find . -mindepth 1 -printf '%p %m\\n' | sort";
@@ -29,9 +29,12 @@ fn files_get_the_modes_that_they_get_on_linux() {
             own.display()
         ))
     };
-    let script = format!("set -e; cd /out; {SCRIPT}");
+    let script = format!("set -e; chmod 666 /dev/null /dev/stdout /var/run; cd /out; {SCRIPT}");
     sh(node, &format!("--mount {}", mount("")), &script);
     assert_eq!(shell(node, &format!("cd own; {LIST}")), expected);
+
+    sh(node, &format!("--mount {}", mount("")), "cp /app/page /out");
+    assert_eq!(shell(node, "stat -c %a own/page").trim(), "600");
 
     let read_only = format!("--mount {}", mount(",readonly"));
     let printed = sh(

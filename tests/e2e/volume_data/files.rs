@@ -246,34 +246,37 @@ fn a_worker_reaches_the_files_of_the_volumes_that_it_holds() {
 }
 
 #[test]
-fn a_database_is_not_copied_without_its_log() {
+fn a_database_stays_with_its_log() {
     let cluster = Cluster::with_workers(1);
     let manager = &cluster.nodes[0];
     start_files(manager, "");
     shell(
         manager,
-        "mkdir in; for name in a.db a.db-wal plain.db; do echo $name > in/$name; done; : > in/plain.db-wal; \
-         minicloud volume cp in data:; minicloud volume cp in/plain.db data:; minicloud volume cp data:in/plain.db .",
+        "mkdir old new; printf 'SQLite format 3\\0' | tee old/a.db > new/a.db; echo log > old/a.db-wal; \
+         minicloud volume cp old data:; minicloud volume cp new data:",
     );
 
     let local = |name: &str| quote(cluster.folder().join(name));
-    for (paths, message) in [
-        (
-            format!("data:in/a.db {}", local("")),
-            "without data:in/a.db-wal",
-        ),
-        ("data:in/a.db -".to_owned(), "without data:in/a.db-wal"),
-        (format!("{} data:", local("in/a.db")), "copy its folder"),
-        (
-            format!("{} data:in/a.db", local("plain.db")),
-            "would damage",
-        ),
-        (
-            format!("data:plain.db {}", local("in/a.db")),
-            "would damage",
-        ),
+    for paths in [
+        format!("data:old/a.db {}", local("")),
+        "data:old/a.db -".to_owned(),
+        format!("{} data:", local("old/a.db")),
     ] {
         let refusal = manager.refused(&format!("volume cp {paths}"));
-        assert!(refusal.contains(message), "{refusal}");
+        assert!(
+            refusal.contains("old/a.db-wal: copy its folder"),
+            "{refusal}"
+        );
+    }
+
+    // The log of a database that is replaced goes with it.
+    for (source, target) in [("new/a.db", "old/a.db"), ("new/.", "old")] {
+        let script = format!(
+            "minicloud volume cp old data:; minicloud volume cp {source} data:{target}; minicloud volume cp data:old/a.db ."
+        );
+        shell(manager, &script);
+        let script =
+            format!("minicloud volume cp data:{source} {target}; ls old; echo log > old/a.db-wal");
+        assert_eq!(shell(manager, &script).trim(), "a.db");
     }
 }

@@ -19,7 +19,7 @@ var (
 	// False on a node older than 0.6.
 	hasModes bool
 	mask     = 0o022
-	// The node gives a mode to the next file that any goroutine opens.
+	// The node gives a mode to the next file that any goroutine creates.
 	creation sync.Mutex
 )
 
@@ -68,11 +68,11 @@ func BeginOpening(flags int, mode uint32) *sync.Mutex {
 
 func setDefaultMode(st *Stat_t) {
 	if setFixedMode(st); hasModes {
-		st.Mode = int(st.Ctime % 1000)
+		st.Mode = int(st.Ctime % 10_000)
 	}
 }
 
 func requestAt(path string, request timestamp, mode uint32) error {
 	folder, name, length := preparePath(path)
-	return errnoErr(path_filestat_set_times(folder, LOOKUP_SYMLINK_FOLLOW, name, length, request*1e9, timestamp(mode&0o777)*1e9, FILESTAT_SET_ATIM|FILESTAT_SET_MTIM))
+	return errnoErr(path_filestat_set_times(folder, LOOKUP_SYMLINK_FOLLOW, name, length, request*1e9, timestamp(mode&0o7777)*1e9, FILESTAT_SET_ATIM|FILESTAT_SET_MTIM))
 }

@@ -34,6 +34,17 @@ func (e Errno) Error() string {
 	return text
 }
 
+// The programs of a task share their files, and name some after their process.
+var processID = func() int {
+	var random [2]byte
+	RandomGet(random[:])
+	return 100 + int(random[0])<<8 + int(random[1])
+}()
+
+func Getpid() int {
+	return processID
+}
+
 func Kill(pid int, signal Signal) error {
 	isOwn := pid <= 0 || pid == Getpid()
 	if isOwn && (signal == 0 || RaiseSignal(signal)) {

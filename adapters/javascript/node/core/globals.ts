@@ -9,6 +9,7 @@ import { builtin, lazily } from "./builtins.ts";
 import { engine } from "./engine.ts";
 import { guard, state } from "./loop.ts";
 import { process } from "./process.ts";
+import { correctSorting } from "./sorting.ts";
 import { clearImmediate, clearTimeout, setImmediate, setInterval, setTimeout } from "./timers.ts";
 
 /** The globals that each script of the runtime has. */
@@ -84,6 +85,7 @@ Object.defineProperties(globalThis, {
   [CARRY_IN_TEXT]: { value: carryInText },
 });
 
+correctSorting();
 replaceLocaleMethods(
   (type, method, receiver, values) => builtin("internal/intl").formats[type](receiver, method, values),
   process.env,

@@ -40,7 +40,8 @@ export const process: Loose = Object.assign(new EventEmitter(), {
   features: { tls: true, ipv6: true },
   platform: "linux",
   arch: "wasm32",
-  pid: 1,
+  // The programs of a task share their files, and name some after their process.
+  pid: 100 + new Uint16Array(engine.random(2).buffer)[0],
   ppid: 0,
   argv: [EXECUTABLE],
   argv0: "node",

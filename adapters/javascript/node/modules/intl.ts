@@ -120,5 +120,9 @@ function isInImage(locale: string | undefined): boolean {
 function evaluate(file: string): void {
   if (loaded.has(file)) return;
   loaded.add(file);
-  engine.evaluate(engine.decodeUtf8(engine.readFile(`${FOLDER}/${file}`)), `node:intl/${file}`);
+
+  // Node.js has a plain space in its dates, where the data has a narrow one.
+  const code = engine.decodeUtf8(engine.readFile(`${FOLDER}/${file}`));
+  const plain = file.startsWith("DateTimeFormat/") ? code.replaceAll("\u202f", " ").replaceAll("\\u202f", " ") : code;
+  engine.evaluate(plain, `node:intl/${file}`);
 }

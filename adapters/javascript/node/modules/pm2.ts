@@ -1,4 +1,4 @@
-// Reads the settings of pm2. A task runs their one application, and the cluster restarts it.
+// Reads the settings of pm2. A task runs their one application.
 
 import { absolute, createRequire, engine, hostPath, lifecycle, process, readText, warnOnce } from "../core/index.ts";
 import OF_NODE from "../node.keys";

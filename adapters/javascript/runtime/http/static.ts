@@ -8,8 +8,8 @@ import { Headers } from "../web/headers.ts";
 import type { Request } from "../web/request.ts";
 import { Response } from "../web/response.ts";
 
-/** That of a slash, a backslash, a letter, a digit or one of `-._~`. A router would not know such a path, and skip its login. */
-const NEEDLESS_ESCAPE = /%(2[d-f]|3\d|[46][1-9a-f]|5[\dacf]|7[\dae])/i;
+/** That of a letter, a digit or one of `!$&'()*+,-./:;=@\_~`. A router would not know such a path, and skip its login. */
+const NEEDLESS_ESCAPE = /%(2[146-9a-f]|3[\dabd]|4[\da-f]|5[\dacf]|6[1-9a-f]|7[\dae])/i;
 
 /** The files of the folder of assets, by the path of their URL. An image does not change. */
 let assets: Map<string, string> | undefined;

@@ -14,7 +14,7 @@ export const env: Record<string, string> = {};
 export const argv: string[] = [];
 export const platform = "wasi";
 export const arch = "wasm32";
-export const pid = 1;
+export let pid = 1;
 export const version = "";
 /** Without the member `node`, libraries do not look for sockets or native addons. */
 export const versions = {};
@@ -91,6 +91,8 @@ export function loadProcess(): string {
   argv.push(...getArguments());
   for (const [name, value] of getEnvironment()) env[name] = value;
   enter(initialCwd() ?? workingDirectory);
+  // The instances of a task share their files, and name some after their process.
+  process.pid = pid = 100 + Math.floor(Math.random() * 2 ** 21);
 
   const role = env.MINICLOUD_PROGRAM;
   delete env.MINICLOUD_PROGRAM;

@@ -13,7 +13,7 @@ from typing import Any
 import wit_world
 from wit_world.imports import environment
 
-from . import clock, finalizer, imports, library, lifecycle, modes, output, zone
+from . import clock, finalizer, imports, library, lifecycle, modes, output, system, zone
 from .exchange import ClientDisconnected, Exchange
 from .programs import commands, ending, installed, serving
 
@@ -84,6 +84,7 @@ def resume() -> None:
     output.resume()
     lifecycle.resume()
     modes.resume()
+    system.resume()
     imports.has_cache = True
     clock.resume()
     vars(logging).update(_startTime=time.time_ns())

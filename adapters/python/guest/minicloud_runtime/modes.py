@@ -53,7 +53,7 @@ def reporting(function: Callable[..., os.stat_result]) -> Callable[..., os.stat_
             return found
         reduced: Any = found.__reduce__()
         (mode, *others), named = reduced[1]
-        return os.stat_result((mode & ~0o777 | found.st_ctime_ns % 1000, *others), named)
+        return os.stat_result((mode & ~0o777 | found.st_ctime_ns % 10_000, *others), named)
 
     return stat
 
@@ -79,7 +79,8 @@ def mkdir(path: Any, mode: int = 0o777, *, dir_fd: int | None = None) -> None:
 
 
 def chmod(path: Any, mode: int, *, dir_fd: int | None = None, follow_symlinks: bool = True) -> None:
-    if not has_support:
+    # The C library would take an empty path for the working directory.
+    if not has_support or path in ("", b""):
         os.stat(path, dir_fd=dir_fd)
     send(path, CHANGE, mode, dir_fd=dir_fd, follow_symlinks=follow_symlinks)
 
@@ -93,7 +94,7 @@ def umask(new: int, /) -> int:
 
 def send(path: Any, request: int, mode: int, **options: Any) -> None:
     if has_support:
-        os.utime(path, (request, mode & 0o777), **options)
+        os.utime(path, (request, mode & 0o7777), **options)
     else:
         # An older node is no reason to fail, because temporary files have a mode too.
         lifecycle.note_once("the modes of files need minicloud 0.6: upgrade this node")

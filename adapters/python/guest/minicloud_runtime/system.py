@@ -12,6 +12,11 @@ from . import output, sqlite
 # Not 0, because some programs refuse to run as root.
 USER_ID = 1000
 USER_NAME = "app"
+# As on Linux.
+PROCESS_ID_MAX = 1 << 22
+
+system = dict(vars(os))
+process_id = os.getpid()
 
 
 class User(NamedTuple):
@@ -36,10 +41,23 @@ def install() -> None:
     functions |= dict.fromkeys(("chown", "fchown", "lchown"), check_file)
     functions |= {"getgroups": lambda: [USER_ID], "getlogin": lambda: USER_NAME, "getppid": lambda: 0}
     functions |= {"cpu_count": lambda: 1, "process_cpu_count": lambda: 1, "_exit": exit_now}
+    functions |= {"getpid": staticmethod(lambda: process_id), "chdir": staticmethod(chdir)}
     vars(os).update(functions)
 
     add_module("pwd", struct_passwd=User, getpwuid=user, getpwnam=user, getpwall=lambda: [user(USER_ID)])
     add_module("grp", struct_group=Group, getgrgid=group, getgrnam=group, getgrall=lambda: [group(USER_ID)])
+
+
+def resume() -> None:
+    """The instances of a task share their files, and programs name files after their process."""
+    global process_id
+    process_id = 100 + int.from_bytes(os.urandom(4)) % (PROCESS_ID_MAX - 100)
+
+
+def chdir(path: Any) -> None:
+    """The C library keeps `..` and links in the path of the working directory."""
+    os.stat(path)
+    system["chdir"](os.path.realpath(path))
 
 
 def add_module(name: str, **members: object) -> None:

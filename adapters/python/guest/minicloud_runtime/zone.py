@@ -16,6 +16,8 @@ import time
 import zoneinfo
 from typing import Any
 
+from . import time_formats
+
 UTC_NAMES = ("", "UTC", "UTC0", "Etc/UTC", "UCT", "Universal", "Zulu")
 SYSTEM_FILE = "/etc/localtime"
 # A file of version 2 without transitions. Its last line has the rule for all times.
@@ -120,24 +122,21 @@ def asctime(fields: Any = None, /) -> str:
 
 def strftime(pattern: str, fields: Any = None, /) -> str:
     fields = localtime() if fields is None else fields
-    if local is None or not isinstance(pattern, str):
+    if not isinstance(pattern, str) or (local is None and time_formats.is_portable(pattern)):
         return str(system["strftime"](pattern, fields))
 
-    def replace(match: re.Match[str]) -> str:
-        if match[1] == "s":
+    def text_of(code: str) -> str:
+        if code == "s":
             return str(int(mktime(fields)))
-        if match[1] == "Z":
+        if code == "Z" and local:
             return getattr(fields, "tm_zone", None) or ("" if fields[8] < 0 else time.tzname[fields[8] > 0])
-        if match[1] == "z":
+        if code == "z" and local:
             offset = getattr(fields, "tm_gmtoff", None) or 0
-            return (
-                ""
-                if fields[8] < 0
-                else f"{'-' if offset < 0 else '+'}{abs(offset) // 3600:02}{abs(offset) // 60 % 60:02}"
-            )
-        return match[0]
+            sign, minutes = "-" if offset < 0 else "+", abs(offset) // 60
+            return "" if fields[8] < 0 else f"{sign}{minutes // 60:02}{minutes % 60:02}"
+        return str(system["strftime"](f"%{code}", fields))
 
-    return str(system["strftime"](re.sub("%(.)", replace, pattern), fields))
+    return time_formats.formatted(pattern, text_of)
 
 
 def now(cls: type[Moment], /, tz: datetime.tzinfo | None = None) -> Any:

@@ -31,28 +31,37 @@ module Minicloud
         @mask = mask & 0o777
       end
 
-      # Call it just before a file or folder is created.
-      #: (Integer?) -> void
-      def expect(mode)
-        request(NEXT, mode, NO_FILE) if mode
+      # Call it just before a file or folder is opened with these flags.
+      #: (Integer?, ?(Integer | String)?) -> void
+      def expect(mode, flags = 'w')
+        creates = flags.is_a?(Integer) ? flags.anybits?(File::CREAT) : flags.to_s.start_with?('w', 'a')
+        request(NEXT, mode, NO_FILE) if mode && creates
       end
 
       #: (Integer, Integer, *Object) -> Integer
-      def request(kind, mode, *paths) = File.utime(kind, mode & 0o777, *paths)
+      def request(kind, mode, *paths) = File.utime(kind, mode & 0o7777, *paths)
     end
 
     # The methods of an open file.
     module OfFile
       #: (*Object, **Object) -> void
       def initialize(*args, **options)
-        Modes.expect(args[2] || options[:perm]) unless args.first.is_a?(Integer)
+        flags = options[:flags]&.anybits?(File::CREAT) ? 'w' : args[1] || options[:mode]
+        Modes.expect(args[2] || options[:perm], flags) unless args.first.is_a?(Integer)
         super
       end
+
+      # A task has one user.
+      #: (Integer?, Integer?) -> Integer
+      def chown(_user, _group) = 0
 
       # Only a path can get times.
       #: (Integer) -> Integer
       def chmod(mode)
-        File.chmod(mode, path) if File.identical?(self, path)
+        return 0 if stat.nlink.zero?
+        raise Errno::ENOTSUP, "#{path} was renamed: call File.chmod with its new name" unless File.identical?(self, path)
+
+        File.chmod(mode, path)
         0
       end
     end
@@ -60,7 +69,10 @@ module Minicloud
     # The result of `File.stat`.
     module OfStat
       #: () -> Integer
-      def mode = (super & ~0o777) | (ctime.nsec % 1000)
+      def mode = (super & ~0o777) | (ctime.nsec % 10_000)
+
+      #: () -> bool
+      def sticky? = mode.anybits?(0o1000)
 
       #: () -> Integer?
       def world_readable? = (mode & 0o777 if mode.anybits?(0o004))
@@ -74,8 +86,15 @@ module Minicloud
       #: (Integer, *Object) -> Integer
       def chmod(mode, *paths) = Modes.request(CHANGE, mode, *paths)
 
+      #: (Integer?, Integer?, *Object) -> Integer
+      def chown(_user, _group, *paths) = paths.each { lstat(_1) }.size
+      alias lchown chown
+
       #: (?Integer?) -> Integer
       def umask(mask = nil) = Modes.mask.tap { Modes.mask = mask if mask }
+
+      #: (Object) -> bool
+      def sticky?(path) = exist?(path) && stat(path).sticky?
 
       #: (Object) -> Integer?
       def world_readable?(path) = (stat(path).world_readable? if exist?(path))
@@ -88,7 +107,7 @@ module Minicloud
     module OfIO
       #: (*Object) -> Integer
       def sysopen(*args)
-        Modes.expect(args[2])
+        Modes.expect(args[2], args[1])
         super
       end
 

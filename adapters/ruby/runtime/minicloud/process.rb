@@ -135,6 +135,8 @@ end
 
 Signal.define_singleton_method(:trap) { |*args, &block| Kernel.trap(*args, &block) }
 Process.define_singleton_method(:exit!) { |*args| Kernel.exit!(*args) }
+# The programs of a task share their files, and name some after their process.
+Process.define_singleton_method(:pid) { @pid ||= Random.urandom(2).unpack1('S') + 100 }
 Process.define_singleton_method(:spawn) { |*args| Kernel.spawn(*args) }
 Process.define_singleton_method(:kill) do |signal, *ids|
   raise Errno::ESRCH unless ids == [Process.pid]

@@ -116,8 +116,17 @@ class Thread
     @ended = Minicloud::Condition.new
 
     ALIVE[self] = true
-    @fiber = Fiber.new { live(args, block) }
+    @fiber = Fiber.new(&in_scope_of(block, -> { live(args, block) }))
     Minicloud::Scheduler.start(@fiber)
+  end
+
+  # A fiber has its own `$~` and `$_` only in the method that its first block belongs to.
+  #: (Proc, Proc) -> Proc
+  def in_scope_of(block, body)
+    block.binding.eval('->(body) { ::Kernel.proc { body.call } }', __FILE__, __LINE__).call(body)
+  rescue ArgumentError
+    # A block that is no Ruby code has no such variables.
+    proc { body.call }
   end
 
   #: (Array[Object], Proc) -> void

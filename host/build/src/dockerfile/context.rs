@@ -1,6 +1,6 @@
 //! The files that `COPY` can read: those of the project, without the ignored and the private ones.
 use std::cell::LazyCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -24,6 +24,8 @@ pub struct Context {
     pub tree: Tree,
     /// What Docker would copy too, by its path in the tree.
     pub left_out: BTreeSet<String>,
+    /// The text of each link, by its path in the tree.
+    pub links: BTreeMap<String, String>,
     private: Private,
 }
 
@@ -44,7 +46,10 @@ impl Context {
             let found = real
                 .filter(|real| real.starts_with(folder))
                 .and_then(|real| real.metadata().ok());
-            file_name(inner).starts_with(".env")
+            // A service receives the variables of its `env_file` anyway.
+            let is_own =
+                inner.ends_with(".env") && !context.private.is_named(&on_disk(folder, inner));
+            (file_name(inner).starts_with(".env") || is_own)
                 && found.is_some_and(|it| it.is_file() && it.len() <= SECRET_BYTES_MAX)
         };
         let tracked = LazyCell::new(|| git::tracked(folder));
@@ -70,6 +75,7 @@ impl Context {
         Ok(Context {
             tree: reader.tree,
             left_out: reader.left_out,
+            links: reader.links,
             private,
         })
     }
@@ -96,6 +102,7 @@ impl Context {
 struct Reader {
     tree: Tree,
     left_out: BTreeSet<String>,
+    links: BTreeMap<String, String>,
 }
 
 impl Reader {
@@ -118,6 +125,8 @@ impl Reader {
             // A link stands for its target, if `COPY` could read that too.
             let is_link = found.file_type().with_context(shown)?.is_symlink();
             let real = if is_link {
+                let text = fs::read_link(found.path()).with_context(shown)?;
+                (self.links).insert(inner.clone(), text.to_string_lossy().into_owned());
                 found.path().canonicalize().ok()
             } else {
                 Some(found.path())

@@ -5,7 +5,7 @@ use minicloud_shell::{Shell, path};
 use parse_dockerfile::{Flag, Source};
 
 use super::instructions::{NO_EFFECT, NoPrograms};
-use super::{Base, Evaluator, Stage, archive, tools};
+use super::{Base, Evaluator, KEYS, Stage, archive, tools};
 use crate::programs::sandbox::{Files, Sandbox};
 use crate::programs::tree::{Entry, Tree};
 
@@ -57,6 +57,9 @@ impl Evaluator<'_, '_> {
             origin = self.origin(from.value.as_ref().map_or("", |it| &it.value), stage);
         }
 
+        let mode = flags.iter().find(|flag| flag.name.value == "chmod");
+        let mode = mode.and_then(|flag| Some(self.expand(&flag.value.as_ref()?.value, &variables)));
+
         let target = self.expand(target, &variables);
         let is_folder = sources.len() > 1 || target.ends_with(['/', '.']);
         let target =
@@ -88,10 +91,11 @@ impl Evaluator<'_, '_> {
                         stage.files.is_incomplete = true;
                         continue;
                     }
-                    match verb {
+                    let copies = match verb {
                         "ADD" => self.add_matches(&pattern, &target, stage),
                         _ => self.copy_matches(&origin, &pattern, &target, stage),
-                    }
+                    };
+                    change_modes(&mut stage.files, mode.as_deref(), copies);
                 }
                 Source::HereDoc(document) if !is_folder => {
                     let text = match document.expand {
@@ -105,6 +109,7 @@ impl Evaluator<'_, '_> {
                         .tree
                         .insert(&target, Entry::Memory(text.as_bytes().into()));
                     self.check_copied(written, &target);
+                    change_modes(&mut stage.files, mode.as_deref(), vec![target.clone()]);
                 }
                 _ => self.obstacle_of_line(format!(
                     "{verb} of a here-document needs the path of a file"
@@ -128,8 +133,8 @@ impl Evaluator<'_, '_> {
     }
 
     /// Like [`Self::copy_matches`] from the project, but unpacks archives.
-    fn add_matches(&mut self, pattern: &str, target: &str, stage: &mut Stage) {
-        let tree = &self.source.context.tree;
+    fn add_matches(&mut self, pattern: &str, target: &str, stage: &mut Stage) -> Vec<String> {
+        let (tree, mut copies) = (&self.source.context.tree, Vec::new());
         for from in matches(tree, &path::resolve("/", pattern)) {
             let content = tree.get(&from).and_then(|entry| entry.content().ok());
             match content.filter(|content| archive::is_archive(&from, content)) {
@@ -149,19 +154,20 @@ impl Evaluator<'_, '_> {
                         }
                     }
                 }
-                None => self.copy_matches(&Origin::Context, &from, target, stage),
+                None => copies.extend(self.copy_matches(&Origin::Context, &from, target, stage)),
             }
         }
+        copies
     }
 
-    /// A `target` that ends with a slash is a folder.
+    /// A `target` that ends with a slash is a folder. Returns the paths of the copies.
     pub(super) fn copy_matches(
         &mut self,
         origin: &Origin,
         pattern: &str,
         target: &str,
         stage: &mut Stage,
-    ) {
+    ) -> Vec<String> {
         let (pattern, empty) = (path::resolve("/", pattern), Tree::default());
         let tree = match origin {
             Origin::Context => &self.source.context.tree,
@@ -174,10 +180,11 @@ impl Evaluator<'_, '_> {
 
         // Even an empty tree has a root, so this copy would seem to succeed.
         if let (Origin::Image(image), "/") = (origin, pattern.as_str()) {
-            return self.recipe.findings.list(OF_OTHER_IMAGES, image);
+            self.recipe.findings.list(OF_OTHER_IMAGES, image);
+            return Vec::new();
         }
 
-        let folder = path::resolve("/", target);
+        let (folder, mut copies) = (path::resolve("/", target), Vec::new());
         for from in matches(tree, &pattern) {
             let is_left_out = matches!(origin, Origin::Context) && self.note_left_out(&from);
             let is_into_folder = target.ends_with('/') || stage.files.tree.is_folder(&folder);
@@ -199,6 +206,44 @@ impl Evaluator<'_, '_> {
             };
             let copied = stage.files.tree.copy(tree, &from, &to);
             self.check_copied(copied, &to);
+            if let Origin::Stage(other) = origin {
+                let modes = other.files.modes.iter().filter_map(|(path, mode)| {
+                    Some((path::resolve(&to, path::below(path, &from)?), *mode))
+                });
+                stage.files.modes.extend(modes);
+            }
+            if let Origin::Context = origin {
+                self.note_links(&from, &to, stage);
+            }
+            copies.push(to);
+        }
+        copies
+    }
+
+    fn note_links(&self, from: &str, to: &str, stage: &mut Stage) {
+        for (link, text) in &self.source.context.links {
+            // Docker follows a link that the instruction names.
+            if let Some(rest) = path::below(link, from).filter(|rest| !rest.is_empty()) {
+                let link = path::resolve(to, rest);
+                let target = path::resolve(path::parent(&link), text);
+                stage.links.insert(link, target);
+            }
+        }
+    }
+
+    /// A task would write to its own files, and not to the mount.
+    pub(super) fn check_links(&mut self, stage: &Stage) {
+        let of_service = self.options.start.iter().flat_map(|start| start.targets());
+        let mounts = Vec::from_iter(of_service.chain(stage.volumes.keys().cloned()));
+        let mount_of = |path: &str| mounts.iter().find(|it| path::below(path, it).is_some());
+        for (link, target) in &stage.links {
+            if let (None, Some(mount)) = (mount_of(link), mount_of(target)) {
+                let written = format!("the link {link}");
+                let remedy = format!(
+                    "it would not lead into {mount}, so use the path {target}, or mount that at {link} too"
+                );
+                self.refuse(&KEYS.refuse("link", &written, &remedy));
+            }
         }
     }
 
@@ -288,4 +333,13 @@ pub fn matches(tree: &Tree, pattern: &str) -> Vec<String> {
         }
     }
     found
+}
+
+/// Applies `--chmod` to the copies, and to all that is in them.
+fn change_modes(files: &mut Files, mode: Option<&str>, copies: Vec<String>) {
+    let Some(mode) = mode else { return };
+    let command = ["chmod", "-R", mode].map(str::to_owned).into_iter();
+    let mut programs = NoPrograms;
+    let mut sandbox = Sandbox::new(files, &mut programs);
+    Shell::new(&mut sandbox, Default::default(), "/").run(&Vec::from_iter(command.chain(copies)));
 }

@@ -18,6 +18,9 @@ const END: &str = "END_OF_THE_DOCUMENT";
 const UNTRACKED: &str =
     "no step of the build reads these env files, because Git does not track them";
 
+const ZONE_FILE: &str = "/etc/localtime";
+const ZONE_ADVICE: &str = "choose the time zone with 'ENV TZ=NAME' before this line";
+
 pub(super) const OWN_SETTINGS: &str =
     "'config' is skipped, so these tools use the settings of this machine";
 
@@ -25,6 +28,8 @@ pub(super) const OWN_SETTINGS: &str =
 struct Tools<'e, 'a, 'r> {
     evaluator: &'e mut Evaluator<'a, 'r>,
     stage: usize,
+    /// Whether the line mentions the file of the time zone.
+    sets_zone: bool,
 }
 
 impl Evaluator<'_, '_> {
@@ -47,11 +52,21 @@ impl Evaluator<'_, '_> {
         let mut tools = Tools {
             stage: stage.index,
             evaluator: self,
+            sets_zone: line.contains(ZONE_FILE),
         };
         let mut sandbox = Sandbox::new(&mut stage.files, &mut tools);
         let code = Shell::new(&mut sandbox, variables, &stage.process.folder).run(&args);
         let problem = match sandbox.has_run_too_long() {
             true => format!("RUN has more than {SCRIPT_COMMANDS_MAX} commands"),
+            false
+                if sandbox
+                    .last_error()
+                    .is_some_and(|it| it.contains("/zoneinfo/")) =>
+            {
+                format!(
+                    "an image has no files of time zones: {ZONE_ADVICE}, and remove that command"
+                )
+            }
             false => format!(
                 "RUN fails: {}",
                 sandbox.last_error().unwrap_or(format!("exit code {code}"))
@@ -161,7 +176,7 @@ impl Evaluator<'_, '_> {
 impl Programs for Tools<'_, '_, '_> {
     fn has(&self, name: &str) -> bool {
         let is_known = tools::is_known(name) || go::is_known(name) || ruby::is_known(name);
-        is_known || name == "tar" || self.is_skipped(name)
+        is_known || name == "tar" || name == "ln" && self.sets_zone || self.is_skipped(name)
     }
 
     fn run(&mut self, mut program: Program, files: &mut Files) -> Outcome {
@@ -170,6 +185,7 @@ impl Programs for Tools<'_, '_, '_> {
         let (name, command) = (program.args[0].clone(), program.args.join(" "));
         let usage = match self.is_skipped(&name) {
             true => None,
+            false if name == "ln" => return self.link_zone(&program),
             false if go::is_known(&name) => return self.evaluator.go(program, self.stage, files),
             false if ruby::is_known(&name) => return self.evaluator.ruby(program, files),
             false
@@ -262,6 +278,22 @@ impl Tools<'_, '_, '_> {
             .skip
             .iter()
             .any(|skipped| skipped == name)
+    }
+
+    /// With `TZ`, the link of the time zone changes nothing.
+    fn link_zone(&mut self, program: &Program) -> Outcome {
+        let zone = match &program.args[..] {
+            [.., zone, link] if link == ZONE_FILE => zone.strip_prefix("/usr/share/zoneinfo/"),
+            _ => None,
+        };
+        match zone {
+            Some(zone) if program.env.get("TZ").is_some_and(|it| it == zone) => {}
+            Some(_) => {
+                (self.evaluator).obstacle_of_line(format!("an image has no links: {ZONE_ADVICE}"))
+            }
+            None => drop(self.refuse(Refusal::Program("ln".to_owned()))),
+        }
+        Outcome::default()
     }
 
     fn skip(&mut self, name: &str, files: &mut Files) -> Outcome {

@@ -55,6 +55,8 @@ pub struct Stage {
     pub ports: BTreeSet<u16>,
     /// Each folder with the line of its `VOLUME`.
     pub volumes: BTreeMap<String, usize>,
+    /// Where each link that `COPY` has met would lead in a container. The image has a copy of its target, or nothing.
+    pub links: BTreeMap<String, String>,
     /// As `USER` has it. Empty for root.
     pub user: String,
     /// Whether `ENV` sets the home folder. It is known only for the last stage.

@@ -225,7 +225,7 @@ fn env_files_reach_the_task_as_secrets_and_a_step_only_if_git_tracks_them() {
     let secrets = stage.env_files(&Start::default());
     assert_eq!(
         Vec::from_iter(secrets.keys()),
-        ["/copy", "/srv/.env", "/srv/.env.local"]
+        ["/copy", "/srv/.env", "/srv/.env.local", "/srv/prod.env"]
     );
     assert!(secrets["/copy"].ends_with(Path::new(".env.local")));
 
@@ -242,4 +242,61 @@ fn env_files_reach_the_task_as_secrets_and_a_step_only_if_git_tracks_them() {
             .any(|it| it.contains("'dockerfile:.env.local'")),
         "{plain:?}"
     );
+}
+
+#[test]
+fn the_image_keeps_the_modes_that_close_a_file() {
+    let text = "FROM python:3.14 AS keys\nCOPY --chmod=600 page /keys/one\nCOPY --chmod=755 page /keys/open\n\
+        FROM python:3.14\nCOPY --from=keys /keys /app\nRUN cp /app/one /two && touch /three && chmod o-r /three";
+    let text = format!("{text}\nCMD python");
+    let folder = project(&[("Dockerfile", &text), ("page", "")]);
+    let (source, _) = *plan(folder.path(), &Options::default())
+        .unwrap()
+        .dockerfile
+        .unwrap();
+    let modes = source
+        .evaluate(&Options::default(), None)
+        .stage
+        .process
+        .modes;
+    let expected = [("/app/one", 0o600), ("/three", 0o640), ("/two", 0o600)];
+    assert_eq!(
+        modes,
+        expected.map(|(path, mode)| (path.to_owned(), mode)).into()
+    );
+}
+
+#[test]
+fn a_link_into_a_mount_and_a_variable_without_a_value_are_obstacles() {
+    let text = "FROM python:3.14\nENV A=1\nWORKDIR /app\nCOPY . .\nCMD python";
+    let folder = project(&[("Dockerfile", text), ("page", "")]);
+    for (link, target) in [("uploads", "/data/up"), ("other", "page")] {
+        std::os::unix::fs::symlink(target, folder.path().join(link)).unwrap();
+    }
+    let found = |unseen: &[&str], unset: &str| {
+        let start = Start {
+            unseen: unseen.iter().map(|it| (*it).to_owned()).collect(),
+            unset: vec![unset.to_owned()],
+            ..Start::default()
+        };
+        let planned = plan(folder.path(), &of_service(start)).unwrap();
+        planned.findings.obstacles.join("\n")
+    };
+
+    assert_eq!(found(&["/data", "/app/uploads"], "B"), "");
+    assert!(found(&["/data"], "B").contains("the link /app/uploads"));
+    assert!(found(&[], "A").contains("dockerfile:unset"));
+}
+
+#[test]
+fn the_usual_lines_for_a_time_zone_need_its_variable() {
+    let found = |lines: &str| {
+        let text = format!("FROM python:3.14\n{lines}\nCMD python");
+        obstacles(&text, &Options::default())
+    };
+    let linking = "RUN ln -snf /usr/share/zoneinfo/CET /etc/localtime && echo CET > /etc/timezone";
+    assert_eq!(found(&format!("ENV TZ=CET\n{linking}")), "");
+    for line in [linking, "RUN cp /usr/share/zoneinfo/CET /etc/localtime"] {
+        assert!(found(line).contains("ENV TZ=NAME"), "{line}");
+    }
 }

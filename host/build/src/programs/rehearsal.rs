@@ -55,7 +55,12 @@ pub fn rehearse<'a>(
     let mut env = process.env.clone();
     env.extend(start.env.clone());
     let folder = path::resolve("/", start.folder.as_ref().unwrap_or(&process.folder));
-    let code = Shell::new(&mut Sandbox::new(&mut files, &mut rehearsal), env, &folder).run(&args);
+    let mut sandbox = Sandbox::new(&mut files, &mut rehearsal);
+    let zone = process.check_zone(&sandbox, &env);
+    let code = Shell::new(&mut sandbox, env, &folder).run(&args);
+    if let Err(problem) = zone {
+        rehearsal.findings.obstacle(problem);
+    }
 
     let is_unseen = |file: &str| {
         start
@@ -94,6 +99,10 @@ fn mount(tree: &mut Tree, start: &Start) {
 impl Programs for Rehearsal<'_> {
     fn has(&self, name: &str) -> bool {
         self.process.has_program(name)
+    }
+
+    fn are_real(&self) -> bool {
+        false
     }
 
     fn run(&mut self, program: Program, files: &mut Files) -> Outcome {

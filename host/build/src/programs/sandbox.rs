@@ -1,4 +1,5 @@
 //! Lets the shell work on the files of an image, in memory. It reaches neither the network nor the files of this machine.
+use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
 use std::time::Duration;
 
@@ -22,6 +23,10 @@ const SYSTEM_FOLDERS: [&str; 8] = [
 pub trait Programs {
     fn has(&self, name: &str) -> bool;
     fn run(&mut self, program: Program, files: &mut Files) -> Outcome;
+    /// Otherwise, they read no input.
+    fn are_real(&self) -> bool {
+        true
+    }
     /// Returns whether the script continues.
     fn refuse(&mut self, refusal: Refusal) -> bool;
     fn note(&mut self, _text: &str) {}
@@ -39,6 +44,8 @@ pub struct Files {
     pub tree: Tree,
     /// Whether a step that would have added files has not run. A missing file then is no error.
     pub is_incomplete: bool,
+    /// The modes that close a path to other users.
+    pub modes: BTreeMap<String, u32>,
 }
 
 pub struct Sandbox<'a> {
@@ -132,12 +139,39 @@ impl System for Sandbox<'_> {
             return Err(not_found());
         }
         self.files.tree.remove(path);
+        self.files.modes.remove(path);
+        Ok(())
+    }
+
+    fn mode(&self, path: &str) -> io::Result<Option<u32>> {
+        let usual = self.kind(path).map(|kind| match kind {
+            FileKind::Folder => 0o755,
+            FileKind::File => 0o644,
+        });
+        Ok(usual.map(|usual| self.files.modes.get(path).copied().unwrap_or(usual)))
+    }
+
+    fn set_mode(&mut self, path: &str, mode: u32) -> io::Result<()> {
+        match mode & 0o004 {
+            0 => self.files.modes.insert(path.to_owned(), mode),
+            _ => self.files.modes.remove(path),
+        };
         Ok(())
     }
 
     fn copy(&mut self, from: &str, to: &str) -> io::Result<()> {
         match self.files.tree.get(from).cloned() {
-            Some(entry) => self.put(to, entry),
+            Some(entry) => {
+                let mode = self
+                    .files
+                    .modes
+                    .get(from)
+                    .filter(|_| self.kind(to).is_none());
+                self.files
+                    .modes
+                    .extend(mode.map(|mode| (to.to_owned(), *mode)));
+                self.put(to, entry)
+            }
             None if self.files.is_incomplete => Ok(()),
             None => Err(not_found()),
         }
@@ -184,6 +218,10 @@ impl System for Sandbox<'_> {
     fn wait(&mut self, program: u32) -> Outcome {
         let outcome = self.outcomes.get_mut((program as usize).wrapping_sub(1));
         outcome.map(std::mem::take).unwrap_or_default()
+    }
+
+    fn unread_input(&self) -> Option<usize> {
+        (!self.programs.are_real()).then_some(usize::MAX)
     }
 
     fn refuse(&mut self, refusal: Refusal) -> bool {

@@ -44,12 +44,13 @@ struct Check<'a> {
 }
 
 pub fn check(program: &Program, tree: &Tree, ports: Ports, findings: &mut Findings) {
-    let (name, args) = match &program.args[..] {
-        [python, option, name, args @ ..] if python.starts_with("python") && option == "-m" => {
-            (name, args)
-        }
-        [name, args @ ..] => (name, args),
-        [] => return,
+    let command = python::Command::parse(&program.args);
+    let Some((name, args)) = command.module.or(program
+        .args
+        .split_first()
+        .map(|(name, args)| (name.as_str(), args)))
+    else {
+        return;
     };
 
     let mut check = Check {
@@ -59,8 +60,8 @@ pub fn check(program: &Program, tree: &Tree, ports: Ports, findings: &mut Findin
         ports,
         findings,
     };
-    python::check(&mut check);
-    match name.as_str() {
+    python::check(&command, &mut check);
+    match name {
         "gunicorn" => gunicorn::check(&mut check),
         "uwsgi" => uwsgi::check(&mut check),
         other => commands::check(other, &mut check),

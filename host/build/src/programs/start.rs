@@ -12,6 +12,8 @@ pub struct Start {
     pub args: Vec<String>,
     pub folder: Option<String>,
     pub env: BTreeMap<String, String>,
+    /// The variables that the service names, but for which it has no value.
+    pub unset: Vec<String>,
     /// Folders and files of this machine, by their path in the task.
     pub mounts: BTreeMap<String, PathBuf>,
     /// The targets of volumes, secrets and configs, whose files a build cannot see.

@@ -187,6 +187,11 @@ pub fn options(loaded: &Loaded, service: &Service, source: &Build) -> anyhow::Re
     }
 
     let model = &loaded.compose.services[&service.key].value;
+    let named = model.environment.0.keys();
+    start.unset = named
+        .filter(|it| !service.env.contains_key(*it))
+        .cloned()
+        .collect();
     start.user = model.user.clone().filter(|user| !user.is_empty());
     start.has_clients =
         !service.ports.is_empty() || !service.routes.is_empty() || service.health.is_some();

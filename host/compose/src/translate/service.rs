@@ -2,7 +2,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use minicloud_core::spec::{BucketSpec, EndpointMode, Labels};
+use minicloud_core::spec::{BucketSpec, EndpointMode, Labels, expand};
 
 use super::dependencies::dependencies;
 use super::deploy::{constraints, mode, resources, update};
@@ -137,6 +137,7 @@ impl Context<'_> {
                 None => env.remove(name),
             };
         }
+        env.values_mut().for_each(quote_braces);
         Ok(env)
     }
 
@@ -258,5 +259,15 @@ impl Context<'_> {
             buckets.push(bucket);
         }
         Ok(buckets)
+    }
+}
+
+/// Compose passes on the braces of a password or of a template. Only a mistake in one of our placeholders stays an error.
+fn quote_braces(value: &mut String) {
+    let is_ours = [".Service.", ".Node.", ".Task."]
+        .iter()
+        .any(|it| value.contains(it));
+    if !is_ours && expand(value, |_| None).is_err() {
+        *value = value.replace("{{", r#"{{"{{"}}"#);
     }
 }

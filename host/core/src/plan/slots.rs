@@ -5,6 +5,7 @@ use std::sync::Arc;
 use crate::spec::UpdateOrder;
 use crate::state::{Availability, ClusterState, Node, Service, Slot, Task};
 use crate::task::TaskState;
+use crate::version::ClusterVersion;
 
 /// The tasks of one slot, from the oldest to the newest. Tasks with the desired state `remove` are
 /// left out. There is at least one task.
@@ -107,8 +108,11 @@ pub(super) fn stops_first(state: &ClusterState, service: &Service) -> bool {
         return true;
     }
 
+    // Until then, the order can be one that version 0.5 has stored by itself. See `state::orders`.
+    let is_converted = state.cluster_version() >= ClusterVersion::V0_6;
     let mut tasks = state.tasks_of_service(service.id);
-    spec.task.volumes().next().is_some() && tasks.any(|task| blocks_volumes(state, service, task))
+    spec.task.volumes().next().is_some()
+        && (!is_converted || tasks.any(|task| blocks_volumes(state, service, task)))
 }
 
 /// Whether a new task would wait forever for the volumes of this one: it does not share them, or they must move.

@@ -290,7 +290,7 @@ pub(super) fn node_endpoint(state: &ClusterState, node: &Node) -> NodeEndpoint {
         public_addresses: has_addresses.then(|| node.public_addresses.clone()),
         answers_routes: state.answers_routes(node),
         is_drained: node.availability == crate::state::Availability::Drain,
-        copies_modes: state.cluster_version() >= ClusterVersion::V0_6,
+        copies_modes: node.cluster_version() >= Some(ClusterVersion::V0_6),
     }
 }
 

@@ -14,6 +14,8 @@ const OPTIONS: [(&str, char); 7] = [
     ("pipefail", 'p'),
     ("xtrace", 'x'),
 ];
+const UNKNOWN_INPUT: &str =
+    "a program before 'read' may have read the same input: add '< /dev/null' to that program";
 /// A container has these files, so their absence must not end a script.
 const OF_BASE_IMAGE: [&str; 4] = ["/etc/profile", "/etc/os-release", "/.profile", "/.bashrc"];
 
@@ -33,7 +35,10 @@ pub fn find(name: &str) -> Option<Utility> {
         "unset" => unset,
         "set" => set,
         "shift" => shift,
-        "read" => read,
+        "read" => |shell, args, place| match shell.is_input_unknown() {
+            true => Some(Err(shell.give_up(UNKNOWN_INPUT.to_owned()))),
+            false => read(shell, args, place),
+        },
         "eval" => |shell, args, place| Some(shell.evaluate(&args.join(" "), "eval", place)),
         "." | "source" => source,
         "trap" => trap,
@@ -142,7 +147,11 @@ pub fn set_options<'a>(state: &mut State, mut args: &'a [String]) -> Option<&'a 
 fn shift(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
     let count = usize::from(code(args, 1)?);
     if count > shell.state.arguments.len() {
-        return Some(Ok(1));
+        if shell.state.is_bash || shell.is_busybox() {
+            return Some(Ok(1));
+        }
+        shell.complain("shift: there are not so many arguments");
+        return Some(Err(Flow::Exit(2)));
     }
     shell.state.arguments.drain(..count);
     Some(Ok(0))

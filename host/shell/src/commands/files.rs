@@ -280,16 +280,23 @@ fn list(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
         options.operands.push(".");
     }
 
-    let mut lines = String::new();
+    options.operands.sort_unstable();
+    let (mut files, mut sections) = (String::new(), Vec::new());
     let ran = for_each(shell, "ls", &options.operands, |system, path, name| {
-        let mut names = match system.kind(path) {
-            Some(FileKind::File) => vec![name.to_owned()],
-            _ => system.list(path)?,
-        };
-        names.retain(|it| it == name || !it.starts_with('.') || options.has("a A"));
+        if system.kind(path) == Some(FileKind::File) {
+            files += &format!("{name}\n");
+            return Ok(());
+        }
+
+        let mut names = system.list(path)?;
+        names.retain(|it| !it.starts_with('.') || options.has("a A"));
         names.sort();
-        lines.extend(names.into_iter().map(|name| name + "\n"));
+        let heading = (options.operands.len() > 1).then(|| format!("{name}:"));
+        let lines = heading.into_iter().chain(names).map(|line| line + "\n");
+        sections.push(String::from_iter(lines));
         Ok(())
     })?;
-    Some(shell.print(lines).and(ran))
+
+    sections.splice(..0, Some(files).filter(|it| !it.is_empty()));
+    Some(shell.print(sections.join("\n")).and(ran))
 }

@@ -1,4 +1,4 @@
-//! `chmod` and `umask`, and the notation of modes. There is no bit such as setuid.
+//! `chmod` and `umask`, and the notation of modes. There are no setuid and setgid.
 use std::io;
 
 use super::Utility;
@@ -10,6 +10,9 @@ pub const USUAL_MASK: u32 = 0o022;
 /// Tells the adapter of a program its mask, in octal.
 pub const MASK_VARIABLE: &str = "MINICLOUD_UMASK";
 const ALL_BITS: u32 = 0o777;
+const STICKY: u32 = 0o1000;
+/// A container has more below these folders than a task.
+const OF_BASE_IMAGE: [&str; 6] = ["/etc", "/home", "/opt", "/run", "/usr", "/var"];
 
 /// A mode such as `640` or `u+x,go=`.
 #[derive(Clone, Copy)]
@@ -66,12 +69,14 @@ fn change_mask(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> 
 /// Letters name the bits that a new file keeps, and digits those that it loses.
 pub fn parse_mask(text: &str, old: u32) -> Option<u32> {
     let kept = || Notation::parse(text, 0)?.apply(!old & ALL_BITS, FileKind::File);
-    octal(text).or_else(|| Some(!kept()? & ALL_BITS))
+    octal(text)
+        .or_else(|| Some(!kept()?))
+        .map(|mask| mask & ALL_BITS)
 }
 
 fn octal(text: &str) -> Option<u32> {
     let number = u32::from_str_radix(text, 8).ok()?;
-    (number <= 0o7777 && !text.starts_with('+')).then_some(number & ALL_BITS)
+    (number <= 0o7777 && !text.starts_with('+')).then_some(number & (ALL_BITS | STICKY))
 }
 
 impl<'a> Notation<'a> {
@@ -93,7 +98,7 @@ impl<'a> Notation<'a> {
                 users |= bits_of_user(letter)?;
             }
             let (cleared, limit) = match users {
-                0 => (ALL_BITS, ALL_BITS & !self.mask),
+                0 => (ALL_BITS | STICKY, ALL_BITS & !self.mask | STICKY),
                 _ => (users, users),
             };
 
@@ -113,6 +118,12 @@ impl<'a> Notation<'a> {
     }
 
     fn change(self, system: &mut dyn System, path: &str) -> io::Result<()> {
+        let is_below = |folder| path::below(path, folder).is_some();
+        let is_missing = system.kind(path).is_none() && OF_BASE_IMAGE.into_iter().any(is_below);
+        if is_missing || is_below("/proc") || is_below("/dev") && !is_below("/dev/shm") {
+            return Ok(());
+        }
+
         let (Some(old), Some(kind)) = (system.mode(path)?, system.kind(path)) else {
             return Ok(());
         };
@@ -124,7 +135,7 @@ impl<'a> Notation<'a> {
 
     fn change_all(self, system: &mut dyn System, path: &str) -> io::Result<()> {
         self.change(system, path)?;
-        if system.mode(path)?.is_none() || system.kind(path) != Some(FileKind::Folder) {
+        if system.kind(path) != Some(FileKind::Folder) {
             return Ok(());
         }
 
@@ -144,8 +155,8 @@ fn bits_of_user(letter: char) -> Option<u32> {
     Some(match letter {
         'u' => 0o700,
         'g' => 0o070,
-        'o' => 0o007,
-        'a' => ALL_BITS,
+        'o' => 0o007 | STICKY,
+        'a' => ALL_BITS | STICKY,
         _ => return None,
     })
 }
@@ -166,7 +177,7 @@ fn rights(letters: &str, mode: u32, kind: FileKind) -> Option<u32> {
             _ => return None,
         };
     }
-    Some(bits * 0o111)
+    Some((bits * 0o111) | (u32::from(letters.contains('t')) * STICKY))
 }
 
 #[cfg(test)]
@@ -180,8 +191,7 @@ mod tests {
     #[test]
     fn modes_are_read_as_chmod_reads_them() {
         let file = std::env::temp_dir().join(format!("modes-{}", std::process::id()));
-        let texts =
-            "600 0750 2775 +x -w +w =r u+x,go= a-r+x go=u o=g,u-r a+X ug=rwx g+s a= 8 u x+r u+q ,";
+        let texts = "600 0750 2775 1777 +t u+t o+t +x -w +w =r u+x,go= a-r+x go=u o=g,u-r a+X ug=rwx g+s a= 8 u x+r u+q ,";
         for (old, text) in texts
             .split(' ')
             .flat_map(|text| [(0o664, text), (0o740, text)])
@@ -191,7 +201,7 @@ mod tests {
             let script = format!("umask 027; chmod -- {text} \"$0\" 2>&1");
             let output = Command::new("sh").args(["-c", &script]).arg(&file).output();
             let is_valid = !String::from_utf8_lossy(&output.unwrap().stdout).contains("invalid");
-            let expected = is_valid.then(|| file.metadata().unwrap().permissions().mode() & 0o777);
+            let expected = is_valid.then(|| file.metadata().unwrap().permissions().mode() & 0o1777);
             fs::remove_file(&file).unwrap();
 
             let found = Notation::parse(text, 0o027).and_then(|it| it.apply(old, FileKind::File));

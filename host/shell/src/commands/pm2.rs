@@ -6,6 +6,7 @@ mod scan;
 use minicloud_keys::{Obstacle, Table};
 
 use super::filters::words;
+use super::supervisor::RESTART_VARIABLE;
 use super::{Utility, node};
 use crate::run::{Place, Ran, Shell, State};
 
@@ -28,6 +29,8 @@ struct Start {
     node_args: Vec<String>,
     /// The key of the settings that has further variables.
     section: Option<String>,
+    /// Whether a failure ends the task.
+    runs_once: bool,
     obstacles: Vec<Obstacle>,
 }
 
@@ -76,6 +79,7 @@ fn run(shell: &mut Shell<'_>, args: &[String], place: Place) -> Option<Ran> {
             .read(&crate::path::resolve(&state.folder, file));
         let text = String::from_utf8_lossy(&content.unwrap_or_default()).into_owned();
         for (key, value) in scan::keys_of_applications(&text) {
+            start.runs_once |= (key, value) == ("autorestart", "false") || key == "stop_exit_codes";
             // This value can be an expression.
             if key != "interpreter" {
                 start.obstacles.extend(check(key, value).err());
@@ -88,6 +92,9 @@ fn run(shell: &mut Shell<'_>, args: &[String], place: Place) -> Option<Ran> {
         }
     }
 
+    if !start.runs_once {
+        export(&mut state, RESTART_VARIABLE, "0");
+    }
     let args = [
         &start.node_args[..],
         std::slice::from_ref(file),
@@ -147,6 +154,7 @@ impl Start {
                 "--cwd" => state.folder = crate::path::resolve(&state.folder, value),
                 "--node-args" | "--interpreter-args" => start.node_args.extend(words(value)?),
                 "--instances" | "-i" => start.obstacles.extend(check("instances", value).err()),
+                "--no-autorestart" | "--stop-exit-codes" => start.runs_once = true,
                 "--interpreter" => start.obstacles.extend(check("interpreter", value).err()),
                 _ => start.obstacles.extend(KEYS.check(name).err()),
             }

@@ -16,7 +16,7 @@ const FILES: [&str; 3] = [
 ];
 const KEYS: Table = Table::new("supervisord", include_str!("supervisord.keys"));
 /// The engine starts a program with this variable again, unless it ends with one of the listed exit codes.
-const RESTART_VARIABLE: &str = "MINICLOUD_RESTART_UNLESS";
+pub const RESTART_VARIABLE: &str = "MINICLOUD_RESTART_UNLESS";
 const PRIORITY_DEFAULT: i32 = 999;
 
 type Section = BTreeMap<String, String>;

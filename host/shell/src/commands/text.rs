@@ -3,7 +3,7 @@ use regex_lite::{Captures, Regex, RegexBuilder};
 
 use super::{Options, Utility};
 use crate::Refusal;
-use crate::escapes::{Escapes, unescaped};
+use crate::escapes::{Escapes, unescaped_bytes};
 use crate::limits::PIPE_BYTES_MAX;
 use crate::posix::{self, Syntax};
 use crate::run::{Place, Ran, Shell};
@@ -17,10 +17,7 @@ pub fn find(name: &str) -> Option<Utility> {
         "envsubst" => substitute_variables,
         "seq" => seq,
         "date" => date,
-        "printenv" => |shell, args, _| match shell.state.env().remove(args.first()?) {
-            Some(value) => Some(shell.print(value + "\n")),
-            None => Some(Ok(1)),
-        },
+        "printenv" => print_variables,
         "hostname" => |shell, args, _| {
             let name = shell.variable("HOSTNAME").unwrap_or("localhost").to_owned();
             args.is_empty().then(|| shell.print(name + "\n"))
@@ -41,28 +38,41 @@ pub fn find(name: &str) -> Option<Utility> {
 fn echo(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
     let is_option = |arg: &&String| matches!(arg.as_str(), "-n" | "-e" | "-E" | "-ne" | "-en");
     let (options, words) = args.split_at(args.iter().take_while(is_option).count());
-    let (options, mut text) = (options.concat(), words.join(" "));
+    let (options, text) = (options.concat(), words.join(" "));
 
+    let mut bytes = text.clone().into_bytes();
     if options.contains('e') || !(shell.state.is_bash || shell.is_busybox()) {
         if text.contains(r"\c") {
             return None;
         }
-        text = unescaped(&text, Escapes::Echo);
+        bytes = unescaped_bytes(&text, Escapes::Echo);
     }
-    Some(shell.print(text + if options.contains('n') { "" } else { "\n" }))
+    bytes.extend((!options.contains('n')).then_some(b'\n'));
+    Some(shell.print(bytes))
+}
+
+fn print_variables(shell: &mut Shell<'_>, names: &[String], _: Place) -> Option<Ran> {
+    if names.first()?.starts_with('-') {
+        return None;
+    }
+    let env = shell.state.env();
+    let values = Vec::from_iter(names.iter().filter_map(|name| env.get(name)));
+    let lines = String::from_iter(values.iter().map(|value| format!("{value}\n")));
+    let code = u8::from(values.len() < names.len());
+    Some(shell.print(lines).map(|written| written.max(code)))
 }
 
 fn printf(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
     let args = args.strip_prefix(&["--".to_owned()]).unwrap_or(args);
     let (format, mut values) = args.split_first().filter(|(format, _)| *format != "-v")?;
-    let (format, mut text) = (unescaped(format, Escapes::Format), String::new());
+    let (format, mut text) = (unescaped_bytes(format, Escapes::Format), Vec::new());
     loop {
-        let (mut chars, before) = (format.chars(), values.len());
+        let (mut chars, before) = (format.iter().copied(), values.len());
         while let Some(c) = chars.next() {
-            match Some(c).filter(|c| *c == '%').and_then(|_| chars.next()) {
-                Some('%') | None => text.push(c),
-                Some('s') => text.push_str(values.split_off_first().map_or("", |it| it)),
-                Some('d') => {
+            match Some(c).filter(|c| *c == b'%').and_then(|_| chars.next()) {
+                Some(b'%') | None => text.push(c),
+                Some(b's') => text.extend(values.split_off_first().map_or("", |it| it).bytes()),
+                Some(b'd') => {
                     let digits = values
                         .split_off_first()
                         .filter(|it| !it.is_empty())
@@ -72,7 +82,7 @@ fn printf(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
                         .parse::<i64>()
                         .ok()
                         .filter(|it| it.to_string() == digits)?;
-                    text.push_str(digits);
+                    text.extend(digits.bytes());
                 }
                 Some(_) => return None,
             }

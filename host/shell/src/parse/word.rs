@@ -83,13 +83,29 @@ impl Parser<'_> {
         Ok(word)
     }
 
+    /// Returns the command up to the closing '`', without the backslashes that only protect a character from it.
+    fn backquoted(&mut self, is_quoted: bool) -> Parsed<String> {
+        let (mut text, mut chars) = (String::new(), self.rest.chars());
+        loop {
+            let c = chars.next().ok_or("a '`' is not closed")?;
+            match (c, chars.clone().next()) {
+                ('`', _) => break,
+                ('\\', Some(next)) if "$`\\".contains(next) || next == '"' && is_quoted => {
+                    text.extend(chars.next());
+                }
+                _ => text.push(c),
+            }
+        }
+        self.rest = chars.as_str();
+        Ok(text)
+    }
+
     fn character(&mut self, c: char, word: &mut Word, is_quoted: bool) -> Parsed<()> {
         let piece = match c {
             '$' => self.nested(|parser| parser.expansion(is_quoted))?,
             '`' => {
-                let (text, rest) = self.rest.split_once('`').ok_or("a '`' is not closed")?;
-                self.rest = rest;
-                Some(Piece::Substitution(Parser::new(text, self.depth).whole()?))
+                let text = self.backquoted(is_quoted)?;
+                Some(Piece::Substitution(Parser::new(&text, self.depth).whole()?))
             }
             _ => None,
         };

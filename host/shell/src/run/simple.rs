@@ -162,7 +162,7 @@ impl Shell<'_> {
 
     pub(crate) fn start(&mut self, name: &str, rest: &[String], place: Place) -> Ran {
         let (output, errors) = (self.streams.output.clone(), self.streams.errors.clone());
-        let input = self.streams.input.as_ref().map(|input| input.take());
+        let input = self.streams.input.as_ref().map(|it| it.borrow().clone());
         let mut env = self.state.env();
         env.remove(MASK_VARIABLE);
         env.extend(
@@ -177,6 +177,7 @@ impl Shell<'_> {
             input: input.or_else(|| (place == Place::Background).then(Vec::new)),
             output: self.target(&output, Target::Output, place),
             errors: self.target(&errors, Target::Errors, place),
+            has_one_sink: output.is_same(&errors),
             is_last: place == Place::Last,
         };
 
@@ -186,6 +187,7 @@ impl Shell<'_> {
             return Ok(0);
         }
         let outcome = self.system.wait(number);
+        self.keep_unread_input();
         let written =
             self.write(&output, &outcome.output)? | self.write(&errors, &outcome.errors)?;
         Ok(outcome.code.max(written))

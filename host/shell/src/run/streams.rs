@@ -10,7 +10,7 @@ use crate::limits::PIPE_BYTES_MAX;
 use crate::syntax::{Command, Descriptor, List, Redirection};
 use crate::{Target, Write};
 
-type Buffer = Rc<RefCell<Vec<u8>>>;
+pub(super) type Buffer = Rc<RefCell<Vec<u8>>>;
 
 #[derive(Clone)]
 pub(crate) struct Streams {
@@ -33,6 +33,16 @@ impl Default for Streams {
             input: None,
             output: Sink::System(Target::Output),
             errors: Sink::System(Target::Errors),
+        }
+    }
+}
+
+impl Sink {
+    pub(super) fn is_same(&self, other: &Sink) -> bool {
+        match (self, other) {
+            (Sink::File(one), Sink::File(other)) => one == other,
+            (Sink::Buffer(one), Sink::Buffer(other)) => Rc::ptr_eq(one, other),
+            _ => false,
         }
     }
 }
@@ -69,6 +79,25 @@ impl Shell<'_> {
             Sink::Buffer(buffer) => buffer.borrow_mut().extend(data),
         }
         Ok(0)
+    }
+
+    /// Call this after a program has ended. The next command reads on where that program has stopped.
+    pub(super) fn keep_unread_input(&mut self) {
+        let Some(buffer) = &self.streams.input else {
+            return;
+        };
+        let (mut input, unread) = (buffer.borrow_mut(), self.system.unread_input());
+        if unread.is_none() && !input.is_empty() {
+            self.unknown_input = Some(buffer.clone());
+        }
+        let read = input.len().saturating_sub(unread.unwrap_or(0));
+        input.drain(..read);
+    }
+
+    /// Whether a program may or may not have read the rest of the input.
+    pub(crate) fn is_input_unknown(&self) -> bool {
+        let both = self.streams.input.as_ref().zip(self.unknown_input.as_ref());
+        both.is_some_and(|(input, unknown)| Rc::ptr_eq(input, unknown))
     }
 
     pub(crate) fn read_line(&mut self) -> Vec<u8> {

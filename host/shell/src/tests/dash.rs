@@ -8,6 +8,8 @@ const SCRIPTS: &[&str] = &[
     "echo a; . ./missing; echo b",
     "touch f; readlink f; echo $?; readlink absent || echo none",
     r#"echo 'a\nb' "[$RANDOM]""#,
+    r#"X=a; echo `echo \$X` "`echo \"b  c\" \`echo d\``" `echo '\\x'`; B=1 C=2 printenv B no C; echo $?"#,
+    r#"mkdir -p d/s; touch d/a z; ls z d/s d; ls d; printf '\303%s\n' "" > f; printf '\303\251' | wc -l; shift 5; echo on"#,
     "umask 027; umask; (umask u=rwx,go=; umask; sh -c umask); umask g+w; umask",
 ];
 
@@ -34,4 +36,18 @@ fn only_wait_waits_for_a_sleep_in_the_background() {
         run("sleep 2 & sleep 5 & sleep 1; wait $!").1.slept,
         Duration::from_secs(5)
     );
+}
+
+#[test]
+fn printf_writes_any_byte() {
+    let (_, fake) = run(r"printf '\377%s' a > /f; echo '\0376' >> /f");
+    assert_eq!(fake.read("/f").unwrap(), b"\xffa\xfe\n");
+}
+
+#[test]
+fn a_loop_stops_if_nobody_knows_what_its_program_has_read() {
+    let script = |more| format!("seq 2 | while read n; do python {more}; echo $n; done");
+    assert_eq!(run(&script("< /dev/null")).1.output, "1\n2\n");
+    let (code, fake) = run(&script(""));
+    assert_eq!((code, fake.refusals.len()), (127, 1));
 }

@@ -131,6 +131,20 @@ def local_time():
     print(attempt(locale.setlocale, locale.LC_ALL, "xx_YY.UTF-8"), locale.setlocale(locale.LC_TIME, "C"))
 
 
+def formats():
+    moment = datetime.datetime(2024, 3, 5, 19, 8, tzinfo=datetime.UTC)
+    for pattern in ("%l:%M %p", "%-l:%M%P|%k|%-d|%_m|%0e|%5Y|%-j", "%^b %#a %#p %10B", "100% on %d%", "%%l %Ey %q"):
+        print(repr(moment.strftime(pattern)))
+
+    with tempfile.TemporaryDirectory() as folder:
+        start = os.getcwd()
+        os.makedirs(f"{folder}/a/b")
+        for path in (f"{folder}/a/b", ".."):
+            os.chdir(path)
+        print(os.getcwd().removeprefix(folder), attempt(os.chdir, ""))
+        os.chdir(start)
+
+
 def annotations():
     from pydantic import BaseModel
 

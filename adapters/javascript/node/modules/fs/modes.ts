@@ -4,7 +4,7 @@ import { engine, hasModes, warnOnce } from "../../core/index.ts";
 import { SUPPORT_FOLDER } from "../../manifest.mjs";
 
 export function numberOf(mode: number | string): number {
-  return (typeof mode === "string" ? parseInt(mode, 8) : mode) & 0o777;
+  return (typeof mode === "string" ? parseInt(mode, 8) : mode) & 0o7777;
 }
 
 /** Call it just before a file or folder is created. */

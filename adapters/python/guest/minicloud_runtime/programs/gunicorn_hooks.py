@@ -9,7 +9,9 @@ from .. import lifecycle
 from . import access_log, serving
 
 OF_MASTER = ("on_starting", "when_ready")
-PLAIN_NAMES = {"log", "logger", "debug", "info", "warning", "print", "format", "pid", "open", "close", "Path", "touch"}
+PLAIN_NAMES = {"log", "logger", "logging", "debug", "info", "warning", "error", "print", "format", "str", "len"}
+PLAIN_NAMES |= {"cfg", "address", "bind", "workers", "threads", "num_workers", "worker_class", "pid", "os", "getpid"}
+PLAIN_NAMES |= {"open", "close", "write", "Path", "pathlib", "touch"}
 
 
 class Hooks:

@@ -3,39 +3,58 @@ use minicloud_keys::Table;
 
 use super::{COMMAND, Check, table_file};
 
-const KEYS: &str = table_file!("python.keys");
 const DEFAULTS: &str = table_file!("python.defaults");
-const TABLE: Table = Table::new("python", KEYS);
+const TABLE: Table = Table::new("python", table_file!("python.keys"));
 
-pub fn check(check: &mut Check<'_>) {
+/// What precedes the program in a command of `python`.
+#[derive(Default)]
+pub struct Command<'a> {
+    /// Those without a value.
+    flags: String,
+    /// That of `-m`, with its arguments.
+    pub module: Option<(&'a str, &'a [String])>,
+}
+
+impl Command<'_> {
+    pub fn parse(words: &[String]) -> Command<'_> {
+        let mut command = Command::default();
+        let mut rest = match words {
+            [name, rest @ ..] if name.starts_with("python") => rest,
+            _ => return command,
+        };
+
+        while let Some(flags) = rest.split_off_first().and_then(|it| it.strip_prefix('-')) {
+            let end = flags.find(['c', 'm', 'W', 'X', '-']).unwrap_or(flags.len());
+            command.flags += &flags[..end];
+            let Some((option, mut value)) = flags[end..].split_at_checked(1) else {
+                continue;
+            };
+            if value.is_empty() {
+                value = rest.split_off_first().map_or("", String::as_str);
+            }
+            if !"WX".contains(option) {
+                command.module = (option == "m").then_some((value, rest));
+                break;
+            }
+        }
+        command
+    }
+}
+
+pub fn check(command: &Command<'_>, check: &mut Check<'_>) {
     let program = check.program;
     for (name, value) in &program.env {
-        let is_listed = name.starts_with("PYTHON") && KEYS.split_whitespace().any(|it| it == name);
+        let is_listed = name.starts_with("PYTHON") && TABLE.entries().any(|(key, _)| key == name);
         let setting = format!("{name}={value}");
         if is_listed && !value.is_empty() && !DEFAULTS.lines().any(|it| it == setting) {
             check.key(TABLE, name, name);
         }
     }
 
-    let [name, args @ ..] = &program.args[..] else {
-        return;
-    };
-    let has_path = program
-        .env
-        .get("PYTHONPATH")
-        .is_some_and(|it| !it.is_empty());
-    let words = args.iter().filter(|_| name.starts_with("python"));
-    for flags in words.map_while(|word| word.strip_prefix('-')) {
-        // The rest is the value of such a flag.
-        let (flags, value) =
-            flags.split_at(flags.find(['c', 'm', 'W', 'X', '-']).unwrap_or(flags.len()));
-        for flag in flags.chars() {
-            if "Oi".contains(flag) || has_path && "EI".contains(flag) {
-                check.key(TABLE, COMMAND, &format!("-{flag}"));
-            }
-        }
-        if value.starts_with(['c', 'm']) {
-            break;
+    let path = program.env.get("PYTHONPATH").filter(|it| !it.is_empty());
+    for flag in command.flags.chars() {
+        if "Oi".contains(flag) || path.is_some() && "EI".contains(flag) {
+            check.key(TABLE, COMMAND, &format!("-{flag}"));
         }
     }
 }

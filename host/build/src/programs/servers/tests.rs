@@ -166,7 +166,11 @@ fn the_protocol_of_uwsgi_is_an_obstacle_only_if_all_settings_are_known() {
 #[test]
 fn a_setting_of_the_interpreter_that_changes_results_is_an_obstacle() {
     for (command, expected) in [
-        ("python -uO app.py", "its command python:-O"),
+        ("python -X dev -uO app.py", "its command python:-O"),
+        (
+            "python -u -m uvicorn a:a --uds a",
+            "its command uvicorn:uds",
+        ),
         ("PYTHONPATH=/a python -E -m app", "its command python:-E"),
         (
             "PYTHONHASHSEED=0 gunicorn app",

@@ -1,4 +1,5 @@
 //! `volume cp`: copies a file or folder into a volume or out of it, with the rules of `docker cp`.
+use std::collections::BTreeSet;
 use std::fs;
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
@@ -14,8 +15,7 @@ use tar::{Archive, Builder, Header};
 use tokio::sync::mpsc;
 use tokio_util::io::{StreamReader, SyncIoBridge};
 
-use super::archive;
-use super::database::{self, Place};
+use super::{archive, database};
 use crate::terminal::interrupt::Signals;
 use crate::terminal::output::warn;
 
@@ -109,19 +109,19 @@ async fn copy_in(
         Some(name) => target.join(name),
         None => target.to_owned(),
     };
-    if status.is_file() {
-        database::check_source(client, Place::Local(source)).await?;
-        database::check_target(client, Place::Volume(volume, &name.to_string_lossy())).await?;
-    }
-
     let source = PathBuf::from(source);
-    let packing = move |output: &mut _| pack(&source, &Path::new(".").join(name), output);
+    if status.is_file() {
+        database::check_local_file(&source)?;
+    }
+    let emptied = database::old_logs_in_volume(client, &source, (volume, &name)).await?;
+
+    let packing = move |output: &mut _| pack(&source, &Path::new(".").join(name), &emptied, output);
     archive::upload(client, (volume, ""), packing)
         .await
         .map(drop)
 }
 
-fn pack(source: &Path, name: &Path, output: impl Write) -> anyhow::Result<()> {
+fn pack(source: &Path, name: &Path, emptied: &[PathBuf], output: impl Write) -> anyhow::Result<()> {
     let mut archive = Builder::new(output);
     archive.follow_symlinks(false);
     let mut remaining = vec![(source.to_owned(), name.to_owned())];
@@ -159,6 +159,13 @@ fn pack(source: &Path, name: &Path, output: impl Write) -> anyhow::Result<()> {
             return Err(error).with_context(|| format!("cannot read {}", path.display()));
         }
     }
+
+    for name in emptied {
+        let mut header = Header::new_gnu();
+        header.set_mode(0o600);
+        header.set_size(0);
+        archive.append_data(&mut header, name, io::empty())?;
+    }
     Ok(archive.finish()?)
 }
 
@@ -180,7 +187,7 @@ async fn copy_out(
     request.name = own_name(path).map(|name| name.to_string_lossy().into_owned());
     let is_file = is_folder(client, (volume, path)).await? == Some(false);
     if is_file {
-        database::check_source(client, Place::Volume(volume, path)).await?;
+        database::check_file_of_volume(client, volume, path).await?;
     }
     if destination == "-" {
         return archive::print(client, volume, &request).await;
@@ -208,23 +215,20 @@ async fn copy_out(
             .unwrap_or(Path::new("."));
     }
 
-    if let Some(name) = request.name.as_ref().filter(|_| is_file) {
-        let target = folder.join(name);
-        database::check_target(client, Place::Local(&target.to_string_lossy())).await?;
-    }
-
     let unpacker =
         Unpacker::new(folder).with_context(|| format!("cannot open {}", folder.display()))?;
     let download = client.export_volume(volume, &request).await?;
-    receive(download, unpacker, request.name.unwrap_or_default().into()).await
+    let written = receive(download, unpacker, request.name.unwrap_or_default().into()).await?;
+    database::remove_old_logs(folder, &written)
+        .context("cannot remove the log of a replaced database")
 }
 
-/// The archive may have only entries below `name`.
+/// The archive may have only entries below `name`. Returns their paths.
 async fn receive(
     mut download: Download,
     mut unpacker: Unpacker,
     name: PathBuf,
-) -> anyhow::Result<()> {
+) -> anyhow::Result<BTreeSet<PathBuf>> {
     let (sender, mut pieces) = mpsc::channel::<Bytes>(4);
     // A complete archive ends before its pieces do.
     let next = move |cx: &mut TaskContext<'_>| {
@@ -236,6 +240,7 @@ async fn receive(
     let received = SyncIoBridge::new(StreamReader::new(futures::stream::poll_fn(next)));
 
     let unpacking = tokio::task::spawn_blocking(move || {
+        let mut written = BTreeSet::new();
         for entry in Archive::new(received).entries()? {
             let mut entry = entry?;
             let is_linked = entry.header().entry_type().is_hard_link();
@@ -244,8 +249,11 @@ async fn receive(
                 && first.is_none_or(|first| first.starts_with(&name));
             ensure!(is_inside, "the node has sent a file that was not requested");
             unpacker.unpack(&mut entry)?;
+            if entry.header().entry_type().is_file() {
+                written.insert(entry.path()?.into_owned());
+            }
         }
-        Ok(())
+        Ok(written)
     });
 
     let mut signals = Signals::listen()?;

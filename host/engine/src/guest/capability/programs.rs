@@ -3,7 +3,7 @@
 //! The calls only send messages. The module `programs` of the engine runs the instances.
 use tokio::sync::{mpsc, oneshot};
 use wasmtime::component::{ComponentType, Lift, Linker, Lower};
-use wasmtime_wasi::p2::pipe::MemoryOutputPipe;
+use wasmtime_wasi::p2::pipe::{MemoryInputPipe, MemoryOutputPipe};
 
 use crate::guest::store::GuestState;
 
@@ -68,6 +68,8 @@ pub struct Invocation {
     pub program: Program,
     /// The value of `MINICLOUD_PROGRAM`, from which the adapter learns when to report that it is ready.
     pub role: &'static str,
+    /// Without it, the program reads the standard input of the task.
+    pub input: Option<MemoryInputPipe>,
     /// What is captured of standard output and standard error.
     pub captured: [MemoryOutputPipe; 2],
 }

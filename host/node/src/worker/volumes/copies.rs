@@ -40,8 +40,7 @@ impl Host for NodeHost {
 
     fn copies_modes(&self) -> bool {
         let view = self.session.view().borrow().clone();
-        let own = view.nodes.get(&self.peers.local().node());
-        own.is_some_and(|node| node.copies_modes)
+        !view.nodes.is_empty() && view.nodes.values().all(|node| node.copies_modes)
     }
 
     async fn bucket(

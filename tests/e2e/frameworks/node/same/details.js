@@ -48,6 +48,10 @@ fs.cpSync(`${folder}/a`, `${folder}/b`, { preserveTimestamps: true });
 attempt(() => fs.statSync(`${folder}/b`).mtimeMs);
 fs.rmSync(folder, { recursive: true });
 
+const ties = [1, 1, 0, 1].map((key, index) => ({ key, index }));
+console.log(["b", "a", "c"].sort((a, b) => (a < b ? -1 : 0)), [1, 2, 3, 4].toSorted(() => -1), [2, undefined, 1].sort((a, b) => a - b));
+console.log(ties.sort((a, b) => (a.key > b.key ? 1 : -1)).map((it) => it.index));
+
 const storage = new AsyncLocalStorage();
 const made = new Function("a", "return (async () => { await null; return a.getStore() })()");
 const text = "(async (a) => { await null; return a.getStore() })";

@@ -16,3 +16,4 @@ const words = ["b", "A", "a", "Ä", "ab", "a b", "a-b", "éa", "eb", "Straße", 
 words.push("O’Brien", "Obama", "“Alpha”", "Đorđe", "€5", "$5", "a–b", "¿a", "+1", "…");
 console.log(words.toSorted((a, b) => a.localeCompare(b)).join());
 console.log(words.toSorted(new Intl.Collator("en", { numeric: true, sensitivity: "base" }).compare).join());
+console.log(escape(new Date(0).toLocaleTimeString("en-US", { timeZone: "UTC" })));

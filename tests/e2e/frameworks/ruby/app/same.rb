@@ -34,9 +34,11 @@ show(:file) { Tempfile.open { |file| file.write('abc').then { file.tap(&:rewind)
 show(:modes) do
   Dir.mktmpdir do |folder|
     File.umask(0o022)
-    File.write("#{folder}/key", '', perm: 0o600)
+    File.write("#{folder}/key", '', perm: 0o600, encoding: 'ISO-8859-1')
+    File.chmod(0o1777, folder)
     File.open("#{folder}/open", 'w', 0o640) { _1.chmod(_1.stat.mode | 0o100) }
     FileUtils.cp("#{folder}/key", "#{folder}/copy")
+    FileUtils.cp("#{folder}/open", "#{folder}/kept", preserve: true)
     FileUtils.mkdir_p("#{folder}/folder", mode: 0o750)
     File.umask(0o027)
     File.write("#{folder}/masked", '')
@@ -55,6 +57,10 @@ show(:recursion) { [down(3000), nested(15) { sleep(0.01) && GC.start }] }
 show(:endless) { down(-1) }
 
 show(:threads) { [0.2, 0.1].each_with_object([]).map { |time, all| Thread.new { all << sleep(time).then { time } } }.map(&:value) }
+show(:matches) do
+  threads = %w[a1 a2].map { |text| Thread.new { text.match(/\d/) && sleep(0.01) && $LAST_MATCH_INFO[0] } }
+  threads.map(&:value)
+end
 show(:failure) { Thread.new { raise IOError }.join }
 show(:join) { Thread.new { sleep }.then { [_1.join(0.01), _1.kill.join.alive?] } }
 show(:raise) { Thread.new { sleep }.tap { sleep 0.01 }.tap { _1.raise(EOFError) }.value }

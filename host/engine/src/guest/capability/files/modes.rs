@@ -2,11 +2,12 @@
 //!
 //! A guest makes a request by setting times: the time of access is one of three seconds in the year 2255, and the time of
 //! modification is the argument. A request that concerns no file goes to `/dev/null`, where an older node refuses it.
-//! Once an instance has set its mask, the last three digits of each time of status change are the mode of that file.
+//! Once an instance has set its mask, the last four digits of each time of status change are the mode of that file.
 //! Images carry their adapter, so these numbers never change. `guests/modes` is one of the other sides.
 use std::fs::{File, Permissions};
 use std::io;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
+use std::sync::LazyLock;
 
 use minicloud_mount::Effect;
 use rustix::fs::{AtFlags, statat};
@@ -26,16 +27,25 @@ use super::{Fd, FilesView, file_of};
 
 /// As `umask`.
 const MASK: u64 = 9_000_000_000;
-/// The mode argument of the next call that opens a file or creates a folder.
+/// The mode argument of the next call that may create a file or folder.
 const NEXT: u64 = MASK + 1;
 /// As `chmod`.
 const CHANGE: u64 = MASK + 2;
 
-const ALL_BITS: u32 = 0o777;
-/// With this mask, a new file that has no mode of its own keeps the one that the node gives it.
-const USUAL_MASK: u32 = 0o022;
+/// With the sticky bit.
+const ALL_BITS: u32 = 0o1777;
+const SET_GROUP_ID: u32 = 0o2000;
 pub const NEW_FILE: u32 = 0o666;
 pub const NEW_FOLDER: u32 = 0o777;
+
+/// The mask of this process. The system call would change it for other threads.
+static OWN_MASK: LazyLock<Option<u32>> = LazyLock::new(|| {
+    let status = std::fs::read_to_string("/proc/self/status").ok()?;
+    let digits = status
+        .lines()
+        .find_map(|line| line.strip_prefix("Umask:"))?;
+    u32::from_str_radix(digits.trim(), 8).ok()
+});
 
 /// What an instance has requested.
 #[derive(Default)]
@@ -45,10 +55,10 @@ pub struct Modes {
 }
 
 impl Modes {
-    /// Returns the mode that the next file or folder gets, unless it is the usual one. `most` is its mode without a mask.
+    /// Returns the mode that the next file or folder gets, unless it gets that anyway. `most` is its mode without a mask.
     pub fn take_next(&mut self, most: u32) -> Option<u32> {
         let mode = self.next.take().unwrap_or(most) & !self.mask?;
-        (mode != most & !USUAL_MASK).then_some(mode)
+        (Some(mode) != OWN_MASK.map(|mask| most & !mask)).then_some(mode)
     }
 
     pub fn are_reported(&self) -> bool {
@@ -139,10 +149,12 @@ fn set_and_record(space: &Space, file: &File, mode: u32) -> io::Result<()> {
     Ok(())
 }
 
-/// The node must still be able to copy and remove the file, so its user keeps access. There is no bit such as setuid.
+/// The node must still be able to copy and remove the file, so its user keeps access. A folder keeps its setgid, as with
+/// the command `chmod`.
 pub fn set(file: &File, mode: u32) -> io::Result<()> {
-    let kept = match file.metadata()?.is_dir() {
-        true => 0o700,
+    let old = file.metadata()?;
+    let kept = match old.is_dir() {
+        true => 0o700 | old.mode() & SET_GROUP_ID,
         false => 0o600,
     };
     file.set_permissions(Permissions::from_mode(mode | kept))
@@ -163,7 +175,9 @@ pub fn report_of_node(stat: &mut DescriptorStat, node: &Node) {
     let mode = match node.device() {
         Some(_) => 0o666,
         None if node.is_folder() => 0o555,
-        None => 0o444,
+        // Only the files of an image have a time.
+        None if node.modified().is_some() => 0o444,
+        None => 0o400,
     };
     report(stat, mode);
 }
@@ -206,5 +220,5 @@ fn report(stat: &mut DescriptorStat, mode: u32) {
         seconds: 0,
         nanoseconds: 0,
     });
-    time.nanoseconds = time.nanoseconds / 1_000 * 1_000 + (mode & ALL_BITS);
+    time.nanoseconds = time.nanoseconds / 10_000 * 10_000 + (mode & ALL_BITS);
 }

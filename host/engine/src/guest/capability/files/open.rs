@@ -32,7 +32,9 @@ pub fn begin(
     mode: DescriptorFlags,
 ) -> Started<Opened> {
     let request = open_request(open, mode);
-    let permissions = files.modes.take_next(modes::NEW_FILE);
+    let permissions = request
+        .create
+        .then(|| files.modes.take_next(modes::NEW_FILE));
     let in_tree = files
         .node(fd)
         .map(|folder| folder.open(&path, request))
@@ -69,7 +71,7 @@ pub fn begin(
             change.inspect_entry((&space.file, &path));
         }
 
-        let mut permissions = permissions.filter(|_| request.create);
+        let mut permissions = permissions.flatten();
         if permissions.is_some() && !request.exclusive {
             let found = wasi.stat_at(Fd::new_borrow(fd.rep()), flags, path.clone());
             let is_new = found.await.is_err();

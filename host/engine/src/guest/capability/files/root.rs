@@ -1,13 +1,15 @@
 //! The root folder of a task with programs: a private copy of the files of its image, which ends with the task.
+use std::collections::BTreeMap;
 use std::fs::{self, DirBuilder, File};
 use std::io;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
-use minicloud_core::image_sections::SUPPORT_FOLDER;
+use minicloud_core::image_sections::{MODES_FILE, SUPPORT_FOLDER};
 use minicloud_core::limits::TMPFS_SIZE_DEFAULT_BYTES;
 
 use super::device::DEVICES;
+use super::modes;
 use super::space::has_space;
 use super::tree::{Entry, Node, path_segments};
 use crate::error::EngineError;
@@ -103,7 +105,7 @@ impl Root {
             .recursive(true)
             .mode(0o700)
             .create(&self.folder)?;
-        self.write_folder(&self.image, &self.folder)?;
+        self.write_folder(&self.image, &self.folder, &self.modes())?;
 
         // These fail only where the image or another mount has a file, and only listings need them.
         for name in USUAL_FOLDERS {
@@ -119,7 +121,31 @@ impl Root {
         Ok(())
     }
 
-    fn write_folder(&self, node: &Node, folder: &Path) -> io::Result<()> {
+    /// The paths are those on the host. They only serve to look a mode up, so none can lead out of the folder.
+    fn modes(&self) -> BTreeMap<PathBuf, u32> {
+        let Ok(Entry::Memory(file)) = self.image.find(MODES_FILE) else {
+            return BTreeMap::new();
+        };
+        let content = file.content_from(0).unwrap_or_default();
+        let entry = |text: &str| {
+            let (mode, path) = text.split_once(" /")?;
+            Some((
+                self.folder.join(path),
+                u32::from_str_radix(mode, 8).ok()? & 0o777,
+            ))
+        };
+        String::from_utf8_lossy(&content)
+            .split('\0')
+            .filter_map(entry)
+            .collect()
+    }
+
+    fn write_folder(
+        &self,
+        node: &Node,
+        folder: &Path,
+        modes: &BTreeMap<PathBuf, u32>,
+    ) -> io::Result<()> {
         if !has_space(&File::open(folder)?) {
             return Err(io::ErrorKind::StorageFull.into());
         }
@@ -129,15 +155,18 @@ impl Root {
             let is_support = name == SUPPORT_FOLDER && folder == self.folder;
             let is_hidden = self.mounts.iter().any(|(mount, _)| *mount == path);
             match node.find(&name) {
-                Ok(Entry::Memory(_)) if is_support || is_hidden => {}
+                Ok(Entry::Memory(_)) if is_support || is_hidden => continue,
                 Ok(Entry::Memory(inner)) if is_folder => {
                     fs::create_dir(&path)?;
-                    self.write_folder(&inner, &path)?;
+                    self.write_folder(&inner, &path, modes)?;
                 }
                 Ok(Entry::Memory(file)) => {
-                    fs::write(path, file.content_from(0).unwrap_or_default())?
+                    fs::write(&path, file.content_from(0).unwrap_or_default())?
                 }
-                _ => {}
+                _ => continue,
+            }
+            if let Some(mode) = modes.get(&path) {
+                modes::set(&File::open(&path)?, *mode)?;
             }
         }
         Ok(())

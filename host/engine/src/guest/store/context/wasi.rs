@@ -3,7 +3,6 @@ use std::sync::Arc;
 
 use minicloud_core::task::LogStream;
 use wasmtime_wasi::cli::StdoutStream;
-use wasmtime_wasi::p2::pipe::MemoryInputPipe;
 use wasmtime_wasi::{WasiCtx, WasiCtxBuilder};
 
 use super::TaskContext;
@@ -49,8 +48,8 @@ impl TaskContext {
             builder.env("MINICLOUD_INSTANCES", "1");
         }
         builder.initial_cwd(&program.folder);
-        if let Some(input) = &program.input {
-            builder.stdin(MemoryInputPipe::new(input.clone()));
+        if let Some(input) = &invocation.input {
+            builder.stdin(input.clone());
         }
 
         let stream = |target, index: usize| -> Arc<dyn StdoutStream + Sync> {
