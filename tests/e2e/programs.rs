@@ -69,6 +69,7 @@ fn commands_run_with_their_exit_codes() {
         ),
         "PREPARED\n3 /app"
     );
+    assert_eq!(sh(node, "", "test -f /.dockerenv && echo yes"), "yes");
     let looping =
         "seq 3 | while read n; do fail 0 2>/dev/null; echo $n; done; seq 2 | (upper; cat)";
     assert_eq!(sh(node, "", looping), "1\n2\n3\n1\n2");

@@ -12,14 +12,17 @@ use crate::bindings::minicloud::shell::programs;
 use crate::bindings::minicloud::task::lifecycle;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
+const READ_BYTES: u64 = 64 << 10;
 /// `host/engine/src/programs/streams.rs` describes these.
 const STREAMS_VARIABLE: &str = "MINICLOUD_STREAMS";
 const UNREAD_MARK: &[u8] = b"\0unread\0";
+const RUNNING_MARK: &[u8] = b"\0running\0";
 
 #[derive(Default)]
 pub struct Task {
     pub process: Process,
     unread_input: Option<usize>,
+    is_still_running: bool,
 }
 
 impl System for Task {
@@ -112,6 +115,14 @@ impl System for Task {
         line
     }
 
+    fn read_to_end(&mut self) -> Vec<u8> {
+        let (input, mut all) = (wasip2::cli::stdin::get_stdin(), Vec::new());
+        while let Ok(bytes) = input.blocking_read(READ_BYTES) {
+            all.extend(bytes);
+        }
+        all
+    }
+
     fn connects(&mut self, host: &str, port: u16) -> bool {
         let mut addresses = (host, port).to_socket_addrs().into_iter().flatten();
         addresses.any(|address| TcpStream::connect_timeout(&address, CONNECT_TIMEOUT).is_ok())
@@ -134,7 +145,8 @@ impl System for Task {
     }
 
     fn start(&mut self, mut program: Program) -> u32 {
-        if program.input.is_some() || program.has_one_sink {
+        let is_captured = [program.output, program.errors].contains(&Target::Capture);
+        if program.is_in_foreground && (program.input.is_some() || is_captured) {
             let sinks = if program.has_one_sink { "one" } else { "two" };
             program.env.insert(STREAMS_VARIABLE.into(), sinks.into());
         }
@@ -162,13 +174,28 @@ impl System for Task {
             output,
             errors,
         } = programs::wait(program);
+        let so_far = errors.strip_suffix(RUNNING_MARK);
+        self.is_still_running = so_far.is_some();
         let report = errors.strip_suffix(UNREAD_MARK);
         let report = report.and_then(<[u8]>::split_last_chunk);
         self.unread_input = report.map(|(_, count)| u32::from_le_bytes(*count) as usize);
         Outcome {
             code,
             output,
-            errors: report.map_or(&*errors, |(own, _)| own).to_vec(),
+            errors: so_far
+                .or(report.map(|(own, _)| own))
+                .unwrap_or(&errors)
+                .to_vec(),
+        }
+    }
+
+    fn is_still_running(&self) -> bool {
+        self.is_still_running
+    }
+
+    fn release(&mut self, program: u32) {
+        if self.unread_input.is_some() {
+            programs::wait(program);
         }
     }
 

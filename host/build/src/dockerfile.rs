@@ -145,11 +145,23 @@ impl Evaluator<'_, '_> {
             stage.process.env.entry("HOME".to_owned()).or_insert(home);
         }
         stage.process.accept(&self.options.skip);
+        self.check_base(&stage);
         self.check_links(&stage);
         self.check_unset(&stage);
         stage.process.modes = stage.files.modes.clone();
         self.finish_go(&mut stage);
         self.recipe.stage = stage;
+    }
+
+    /// A base that cannot run at all has an obstacle of its own.
+    fn check_base(&mut self, stage: &Stage) {
+        let would_run = stage.base != Base::Other || !self.recipe.installs.is_empty();
+        if would_run && !stage.has_known_base() {
+            let (image, line) = &stage.image;
+            let remedy = "its files, variables, user and working folder are unknown, so start from an official image";
+            self.line = *line;
+            self.refuse(&KEYS.refuse("base", &format!("FROM {image}"), remedy));
+        }
     }
 
     /// In Docker, a variable that the service names without a value hides that of the image.

@@ -254,6 +254,10 @@ pub const PROGRAM_EARLY_ENDS_MAX: usize = 4;
 pub const PROGRAMS_PER_IMAGE_MAX: usize = 16;
 /// The maximum size of the output of a program that goes into a pipe or a file.
 pub const PROGRAM_OUTPUT_BYTES_MAX: usize = 16 << 20;
+/// A program waits when so much of its output has not reached its file or pipe yet.
+pub const PROGRAM_OUTPUT_PIECE_BYTES: usize = 256 << 10;
+/// The output of a program reaches its file at most this much later.
+pub const PROGRAM_OUTPUT_DELAY: Duration = Duration::from_millis(20);
 
 /// The maximum number of requests that wait for one HTTP task. Further ones get the status 503.
 pub const REQUESTS_QUEUED_MAX: usize = 1_024;

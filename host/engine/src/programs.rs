@@ -3,9 +3,9 @@
 //!
 //! A service is ready when one of its programs serves or says so. Until then, an update keeps the old task.
 mod restarts;
+mod slots;
 mod streams;
 
-use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::pin::pin;
 use std::sync::{Arc, OnceLock};
@@ -21,18 +21,17 @@ use tokio::time::{Instant, sleep};
 
 use crate::cpu::scheduler::Turn;
 use crate::error::EngineError;
-use crate::guest::capability::programs::{Invocation, Order, Outcome, Program};
+use crate::guest::capability::programs::{Invocation, Order, Program};
 use crate::guest::capability::task::Ready;
 use crate::guest::component::{Component, ComponentKind};
 use crate::guest::store::TaskContext;
 use crate::guest::{command, trap};
 use crate::http::instance::{Ended, Serving, run_program};
 use crate::http::server::Server;
-use crate::limits::{
-    INSTANCES_PER_TASK_MAX, PREPARATION_TIME_MAX, PROGRAM_READY_DELAY, PROGRAMS_PER_TASK_MAX,
-};
+use crate::limits::{INSTANCES_PER_TASK_MAX, PREPARATION_TIME_MAX, PROGRAM_READY_DELAY};
 use crate::spec::RunSpec;
 use crate::task::Gate;
+use slots::Slots;
 use streams::Streams;
 
 /// The exit code of a program that has trapped, as for `abort`.
@@ -56,12 +55,6 @@ pub struct Programs {
 
 /// The last line of standard error, which usually says why a task did not start.
 pub struct LastLine(Arc<Mutex<Vec<u8>>>);
-
-/// A program for which the shell has not waited yet.
-enum Slot {
-    Running(Option<oneshot::Sender<Outcome>>),
-    Ended(Outcome),
-}
 
 impl Programs {
     pub fn new(
@@ -114,46 +107,45 @@ impl Programs {
         // In a set, the shell is not polled whenever a server has a request.
         let mut shell = FuturesUnordered::from_iter([self.context.scheduler.run(turn, shell)]);
 
-        let mut running =
-            FuturesUnordered::<BoxFuture<'static, (u32, Result<Outcome, Exit>)>>::new();
-        let (mut slots, mut count) = (BTreeMap::new(), 0u32);
+        let mut running = FuturesUnordered::<BoxFuture<'static, (u32, Result<u8, Exit>)>>::new();
+        let mut slots = Slots::default();
+        let mut output = FuturesUnordered::<BoxFuture<'static, ()>>::new();
+        // A task that stops starts no further program. Its shell waits for this answer until the task ends.
+        let mut _unanswered = None;
         let (mut draining, lifecycle) = (self.draining.clone(), &self.context.lifecycle);
         let (mut ready_timer, mut has_timer) = (pin!(sleep(PREPARATION_TIME_MAX)), true);
         loop {
             tokio::select! {
                 biased;
-                _ = draining.wait_for(|it| *it).map(drop), if running.is_empty() => return Exit::Stopped,
+                _ = draining.wait_for(|it| *it).map(drop), if running.is_empty() && slots.are_written() => return Exit::Stopped,
                 Some(exit) = shell.next() => return exit,
                 Some((number, ended)) = running.next() => {
-                    let outcome = match ended {
-                        Ok(outcome) => outcome,
+                    match ended {
+                        Ok(code) => slots.end(number, code),
                         Err(failure) => return failure,
-                    };
+                    }
                     if running.is_empty() && !lifecycle.is_stopping() {
                         lifecycle.forget_listener();
                     }
-                    match slots.remove(&number) {
-                        Some(Slot::Running(Some(answer))) => drop(answer.send(outcome)),
-                        _ => drop(slots.insert(number, Slot::Ended(outcome))),
-                    }
                 }
-                Some(order) = orders.recv(), if !lifecycle.is_stopping() => match order {
-                    Order::Start(program, answer) if slots.len() < PROGRAMS_PER_TASK_MAX => {
+                Some(()) = output.next() => slots.pass_output_on(),
+                Some(order) = orders.recv() => match order {
+                    Order::Start(_, answer) if lifecycle.is_stopping() => _unanswered = Some(answer),
+                    Order::Start(mut program, answer) => {
+                        let streams = Streams::take_from(&mut program);
+                        let Some(number) = slots.add(streams.clone()) else { continue };
                         if program.is_last {
                             let due = ready_timer.deadline().min(Instant::now() + PROGRAM_READY_DELAY);
                             ready_timer.as_mut().reset(due);
                         }
-                        count = count.wrapping_add(1);
-                        slots.insert(count, Slot::Running(None));
-                        running.push(self.clone().restarting(program).map(move |it| (count, it)).boxed());
-                        answer.send(count).ok();
+                        running.push(self.clone().restarting(program, streams).map(move |it| (number, it)).boxed());
+                        answer.send(number).ok();
                     }
-                    Order::Start(..) => {}
-                    Order::Wait(number, answer) => match slots.remove(&number) {
-                        Some(Slot::Ended(outcome)) => drop(answer.send(outcome)),
-                        Some(Slot::Running(_)) => drop(slots.insert(number, Slot::Running(Some(answer)))),
-                        None => {}
-                    },
+                    Order::Wait(number, answer) => {
+                        slots.wait(number, answer);
+                        output.clear();
+                        output.extend(slots.streaming().map(|it| async move { it.has_output().await }.boxed()));
+                    }
                 },
                 () = &mut ready_timer, if has_timer => {
                     has_timer = false;
@@ -163,7 +155,8 @@ impl Programs {
         }
     }
 
-    async fn program(self, mut program: Program) -> Outcome {
+    /// Returns the exit code.
+    async fn program(self, mut program: Program, streams: Streams) -> u8 {
         let name = program.args.first().map_or("", String::as_str);
         let code = self.interpreter.code_for(name);
         let is_command = matches!(code.kind(), ComponentKind::Command(_));
@@ -172,11 +165,10 @@ impl Programs {
             program.args.remove(0);
         }
 
-        let streams = Streams::take_from(&mut program);
         let invocation = Invocation {
             role: if program.is_last { "last" } else { "step" },
-            input: streams.input.clone(),
-            captured: streams.captured.clone(),
+            input: streams.input,
+            captured: streams.captured,
             program,
         };
 
@@ -197,7 +189,7 @@ impl Programs {
             }
         };
         *self.trap.lock() = Some(exit).filter(|exit| matches!(exit, Exit::Trapped { .. }));
-        streams.into_outcome(code)
+        code
     }
 
     async fn command(&self, command: Component) -> Exit {

@@ -325,7 +325,7 @@ impl<'a> Shell<'a> {
     }
 }
 
-pub(crate) const ONLY_PROGRAMS: &str = "only a single program can run in the background";
+pub(crate) const ONLY_PROGRAMS: &str = "only a single program can run in the background or under supervisord: run the other commands before it";
 
 /// The exit code of a shell that has ended.
 fn ended(ran: Ran) -> Ran {

@@ -38,6 +38,13 @@ pub trait System {
     fn print(&mut self, target: Target, data: &[u8]);
     /// Reads a line of standard input, with its line break. It is empty at the end.
     fn read_line(&mut self) -> Vec<u8>;
+    fn read_to_end(&mut self) -> Vec<u8> {
+        let lines = std::iter::repeat_with(|| self.read_line());
+        lines
+            .take_while(|line| !line.is_empty())
+            .flatten()
+            .collect()
+    }
     /// Reports whether a server accepts a TCP connection.
     fn connects(&mut self, host: &str, port: u16) -> bool;
     fn sleep(&mut self, duration: Duration);
@@ -52,6 +59,12 @@ pub trait System {
     /// Returns a number for [`System::wait`].
     fn start(&mut self, program: Program) -> u32;
     fn wait(&mut self, program: u32) -> Outcome;
+    /// Whether the last `wait` has returned only the outputs so far. The shell then waits again.
+    fn is_still_running(&self) -> bool {
+        false
+    }
+    /// Called when the shell has passed on all outputs of a program.
+    fn release(&mut self, _program: u32) {}
     /// How many bytes of its input the program of the last `wait` has left, if that is known.
     fn unread_input(&self) -> Option<usize> {
         None
@@ -106,6 +119,8 @@ pub struct Program {
     pub input: Option<Vec<u8>>,
     pub output: Target,
     pub errors: Target,
+    /// Whether the shell waits for it at once.
+    pub is_in_foreground: bool,
     /// Whether both outputs go to one file or pipe, in which their order matters.
     pub has_one_sink: bool,
     /// Whether the script ends with this program. Those before it only prepare the task.

@@ -505,3 +505,54 @@ fn a_dispatcher_or_a_zone_file_that_would_be_ignored_is_an_error() {
     );
     assert_contains(&shop.refused("compose check"), "set TZ");
 }
+
+#[test]
+#[ignore = "compiles an interpreter; cargo xtask test --full runs it"]
+fn a_redirection_gets_the_output_while_the_program_runs_and_at_its_stop() {
+    let Some(shop) = project() else { return };
+    shop.write(
+        "writer.js",
+        "process.on('SIGTERM', () => (console.error('last'), process.exit()));
+         for (let count = 0; count < 20; count++) console.log('x'.repeat(2 ** 20 - 1));
+         require('http').createServer().listen(80);",
+    );
+    shop.write(
+        "compose.yml",
+        "services: {web: {build: ., command: sh -c 'node writer.js >> /out/log 2>&1', volumes: ['./out:/out']}}",
+    );
+    shop.ok("compose up -d");
+    let length = || {
+        shop.folder
+            .join("out/log")
+            .metadata()
+            .map_or(0, |it| it.len())
+    };
+    wait_until("the output", || length() == 20 << 20);
+    shop.ok("compose stop");
+    assert_eq!(shop.shell("tail -n 1 out/log").trim(), "last");
+}
+
+#[test]
+#[ignore = "compiles an interpreter; cargo xtask test --full runs it"]
+fn after_down_a_volume_without_a_name_has_the_files_of_the_new_build() {
+    let Some(shop) = project() else { return };
+    shop.write(
+        "Dockerfile",
+        "FROM node:22\nWORKDIR /app\nCOPY . .\nCMD [\"node\", \"server.js\"]",
+    );
+    shop.write(
+        "compose.yml",
+        "services: {web: {build: ., volumes: [/app/pages, 'data:/data']}}\nvolumes: {data: {}}",
+    );
+    for (version, expected) in [("one", "one\none"), ("two", "two\none\ntwo")] {
+        shop.write("pages/version", format!("{version}\n"));
+        shop.ok("compose up -d --build");
+        let script = "cat pages/version >> /data/all; cat pages/version /data/all";
+        assert_eq!(
+            shop.ok(&format!("compose exec web sh -c '{script}'"))
+                .trim(),
+            expected
+        );
+        shop.ok("compose down");
+    }
+}

@@ -31,7 +31,7 @@ const MISTAKES: &[(&str, &str)] = &[
         "services.web.deploy.rollback_config.failure_action: a rollback cannot be rolled back; use pause or continue",
     ),
     (
-        "environment: {A: '{{.No}}'}",
+        "environment: {A: '{{.Task.No}}'}",
         "services.web.environment: invalid placeholder",
     ),
     (

@@ -435,3 +435,29 @@ fn braces_in_a_variable_reach_the_task() {
     let printed = cluster.nodes[0].ok(&format!("{compose} run --rm web printenv PASSWORD SUBJECT"));
     assert_eq!(printed.trim(), "a{{b9\nDear {{name}}");
 }
+
+#[test]
+fn up_runs_a_job_again_and_restart_refuses_a_changed_secret() {
+    let cluster = cluster();
+    let (node, secret) = (&cluster.nodes[0], cluster.folder().join("key"));
+    std::fs::write(&secret, "old").unwrap();
+    let compose = compose(
+        &cluster,
+        "services:
+           migrate: {image: app, command: sh -c 'echo ran >> /out/log', volumes: ['./out:/out']}
+           web: {image: app, secrets: [key], depends_on: {migrate: {condition: service_completed_successfully}}}
+         \nsecrets: {key: {file: key}}",
+    );
+    for _ in 0..2 {
+        node.ok(&format!("{compose} up -d"));
+    }
+    let log = std::fs::read_to_string(cluster.folder().join("out/log"));
+    assert_eq!(log.unwrap(), "ran\nran\n");
+
+    node.ok(&format!("{compose} restart web"));
+    std::fs::write(&secret, "new").unwrap();
+    assert_contains(
+        &node.refused(&format!("{compose} restart web")),
+        "'key' has changed",
+    );
+}

@@ -5,9 +5,9 @@ use crate::support::{Cluster, quote, wait_until};
 
 const TREE: &str = "mkdir -p in/empty 'in/é ü'; echo one > 'in/é ü/file'; ln 'in/é ü/file' in/again; \
     ln -s again in/link; truncate -s 3M in/sparse; head -c 700000 /dev/urandom >> in/sparse; \
-    : > in/$(printf 'n%.0s' {1..200}); chmod +x in/sparse";
+    : > in/$(printf 'n%.0s' {1..200}); chmod +x in/sparse; chmod 700 in/empty";
 const DESCRIBE: &str = "describe() { (cd $1; find . ! -type d -printf '%p %y %m %n %l\\n' | sort; \
-    find . -type f -printf '%p %Ts\\n' | sort); }";
+    find . -mindepth 1 -type d -printf '%p %m\\n' | sort; find . -type f -printf '%p %Ts\\n' | sort); }";
 
 #[test]
 fn imported_files_reach_the_task_and_all_copies() {

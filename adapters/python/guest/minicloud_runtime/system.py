@@ -1,13 +1,14 @@
 """The functions of Unix that programs call in passing. A task has one user, and its files have no owners."""
 
 import os
+import platform
 import sys
 import types
 from typing import Any, NamedTuple, NoReturn
 
 from wit_world.imports import exit as node
 
-from . import output, sqlite
+from . import library, output, sqlite
 
 # Not 0, because some programs refuse to run as root.
 USER_ID = 1000
@@ -16,6 +17,7 @@ USER_NAME = "app"
 PROCESS_ID_MAX = 1 << 22
 
 system = dict(vars(os))
+real_system = platform.system
 process_id = os.getpid()
 
 
@@ -43,6 +45,7 @@ def install() -> None:
     functions |= {"cpu_count": lambda: 1, "process_cpu_count": lambda: 1, "_exit": exit_now}
     functions |= {"getpid": staticmethod(lambda: process_id), "chdir": staticmethod(chdir)}
     vars(os).update(functions)
+    vars(platform).update(system=name_of_system)
 
     add_module("pwd", struct_passwd=User, getpwuid=user, getpwnam=user, getpwall=lambda: [user(USER_ID)])
     add_module("grp", struct_group=Group, getgrgid=group, getgrnam=group, getgrall=lambda: [group(USER_ID)])
@@ -52,6 +55,11 @@ def resume() -> None:
     """The instances of a task share their files, and programs name files after their process."""
     global process_id
     process_id = 100 + int.from_bytes(os.urandom(4)) % (PROCESS_ID_MAX - 100)
+
+
+def name_of_system() -> str:
+    """A project chooses its paths by this name. A package would go on to load libraries of Linux."""
+    return real_system() if sys._getframe(1).f_code.co_filename.startswith(library.ROOTS) else "Linux"
 
 
 def chdir(path: Any) -> None:

@@ -144,6 +144,8 @@ Process.define_singleton_method(:kill) do |signal, *ids|
   Minicloud::Lifetime.signal(signal) unless signal.eql?(0)
   1
 end
+# The C library keeps `..` and links in the path of the working directory.
+Dir.singleton_class.prepend(Module.new { define_method(:chdir) { |*paths, &block| super(*paths.map { File.realpath(_1) }, &block) } })
 IO.define_singleton_method(:popen) { |*args| Kernel.spawn(*args.flatten) }
 IO.define_singleton_method(:pipe) do |*, &block|
   require_relative 'network/pipe'

@@ -37,6 +37,7 @@ const MINIMAL_SYSTEMS: [&str; 4] = [
     "distroless/cc",
     "distroless/static",
 ];
+const HOME_OF_DISTROLESS: &str = "/home/nonroot";
 
 #[derive(Clone, Default)]
 pub struct Stage {
@@ -90,6 +91,24 @@ pub struct Health {
 }
 
 impl Stage {
+    /// Whether the base image is one whose settings and files are known. Any other only has a similar name.
+    pub fn has_known_base(&self) -> bool {
+        let image = self.image.0.split('@').next().unwrap_or_default();
+        let (owner, last) = image.rsplit_once('/').unwrap_or(("", image));
+        let name = last.split(':').next().unwrap_or(last);
+        match owner.rsplit('/').next().unwrap_or(owner) {
+            "" | "docker.io" | "library" | "amd64" | "arm64v8" => {
+                self.base != Base::Python || name == "python"
+            }
+            "astral" | "astral-sh" => name == "uv",
+            "nginx" | "nginxinc" => name == "nginx-unprivileged",
+            _ if ["ubi-micro", "ubi-minimal", "glibc-dynamic", "wolfi-base"].contains(&name) => {
+                true
+            }
+            _ => MINIMAL_SYSTEMS.iter().any(|it| image.contains(it)),
+        }
+    }
+
     pub fn of_image(image: &str, line: usize) -> Stage {
         let last = image
             .split('@')
@@ -130,6 +149,11 @@ impl Stage {
             let path = format!("/go/bin:/usr/local/go/bin:{PATH}");
             stage.process.env.insert("PATH".to_owned(), path);
             (stage.process.env).insert("GOPATH".to_owned(), "/go".to_owned());
+        }
+
+        if image.contains("distroless/") && tag.contains("nonroot") {
+            stage.process.folder = HOME_OF_DISTROLESS.to_owned();
+            (stage.process.env).insert("HOME".to_owned(), HOME_OF_DISTROLESS.to_owned());
         }
 
         if last.contains("alpine") {

@@ -300,3 +300,27 @@ fn the_usual_lines_for_a_time_zone_need_its_variable() {
         assert!(found(line).contains("ENV TZ=NAME"), "{line}");
     }
 }
+
+#[test]
+fn a_base_that_only_has_the_name_of_an_official_image_is_an_obstacle() {
+    let is_refused = |image: &str| {
+        let text = format!("FROM {image}\nCMD true");
+        obstacles(&text, &Options::default()).contains("'dockerfile:base'")
+    };
+    for image in [
+        "python:3.12-slim@sha256:0",
+        "docker.io/node:22",
+        "public.ecr.aws/docker/library/ruby:3",
+        "ghcr.io/astral-sh/uv:python3.12-bookworm-slim",
+        "nginxinc/nginx-unprivileged",
+    ] {
+        assert!(!is_refused(image), "{image}");
+    }
+    for image in [
+        "python-base",
+        "bitnami/node:22",
+        "registry.example:5000/team/nginx:1",
+    ] {
+        assert!(is_refused(image), "{image}");
+    }
+}

@@ -54,6 +54,8 @@ pub fn rehearse<'a>(
     let was_incomplete = std::mem::replace(&mut files.is_incomplete, true);
     let mut env = process.env.clone();
     env.extend(start.env.clone());
+    env.entry("HOSTNAME".to_owned())
+        .or_insert("task".to_owned());
     let folder = path::resolve("/", start.folder.as_ref().unwrap_or(&process.folder));
     let mut sandbox = Sandbox::new(&mut files, &mut rehearsal);
     let zone = process.check_zone(&sandbox, &env);

@@ -85,6 +85,25 @@ pub async fn find(client: &Client, project: &Project) -> anyhow::Result<Names> {
     Ok(names)
 }
 
+/// Fails if the file of a secret or config has changed. Docker mounts that file, so a restart there would apply it.
+pub async fn check_unchanged(client: &Client, project: &Project) -> anyhow::Result<()> {
+    for kind in KINDS {
+        let of_files =
+            used(project, kind).filter(|it| matches!(it.content, Some(Content::File(_))));
+        for file in of_files {
+            if let Ok(Some(request)) = request(file, kind)
+                && client.find_declared_file(kind, &request).await?.is_none()
+            {
+                bail!(
+                    "the {kind} '{}' has changed, and a restart would keep its old content: run 'minicloud compose up -d'",
+                    file.key
+                );
+            }
+        }
+    }
+    Ok(())
+}
+
 /// Returns `None` if the file is external.
 pub fn request(file: &ProjectFile, kind: FileKind) -> anyhow::Result<Option<CreateFile>> {
     Ok(content(file, kind)?.map(|data| CreateFile {

@@ -1,5 +1,6 @@
 //! The capabilities of a task, one module for each: its network, HTTP, clock, log, volumes, files,
 //! configs, key-value buckets, and information about the task itself.
+pub mod capture;
 pub mod clocks;
 pub mod config_store;
 pub mod console;

@@ -2,18 +2,22 @@
 use minicloud_core::task::Exit;
 use tokio::time::{Instant, sleep};
 
-use super::Programs;
-use crate::guest::capability::programs::{Outcome, Program};
+use super::{Programs, Streams};
+use crate::guest::capability::programs::Program;
 use crate::limits::{PROGRAM_EARLY_ENDS_MAX, PROGRAM_RESTART_DELAY, PROGRAM_STABLE_TIME};
 
 /// Has the exit codes after which a program stays ended, with commas between them.
 const VARIABLE: &str = "MINICLOUD_RESTART_UNLESS";
 
 impl Programs {
-    /// The error ends the task.
-    pub(super) async fn restarting(self, mut program: Program) -> Result<Outcome, Exit> {
+    /// Returns the last exit code. The error ends the task.
+    pub(super) async fn restarting(
+        self,
+        mut program: Program,
+        streams: Streams,
+    ) -> Result<u8, Exit> {
         let Some(index) = program.env.iter().position(|(name, _)| name == VARIABLE) else {
-            return Ok(self.program(program).await);
+            return Ok(self.program(program, streams).await);
         };
         let (_, final_codes) = program.env.remove(index);
         let (command, context) = (program.args.join(" "), &self.context);
@@ -21,13 +25,12 @@ impl Programs {
         let mut early_ends = 0;
         loop {
             let started = Instant::now();
-            let outcome = self.clone().program(program.clone()).await;
-            let code = outcome.code;
+            let code = self.clone().program(program.clone(), streams.clone()).await;
             let is_final = final_codes
                 .split(',')
                 .any(|it| it.trim().parse() == Ok(code));
             if is_final || context.lifecycle.is_stopping() {
-                return Ok(outcome);
+                return Ok(code);
             }
 
             early_ends = match started.elapsed() < PROGRAM_STABLE_TIME {
@@ -45,7 +48,7 @@ impl Programs {
             context.log_error(&format!("{ended}, and starts again"));
             sleep(PROGRAM_RESTART_DELAY).await;
             if context.lifecycle.is_stopping() {
-                return Ok(outcome);
+                return Ok(code);
             }
         }
     }

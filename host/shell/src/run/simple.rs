@@ -177,6 +177,7 @@ impl Shell<'_> {
             input: input.or_else(|| (place == Place::Background).then(Vec::new)),
             output: self.target(&output, Target::Output, place),
             errors: self.target(&errors, Target::Errors, place),
+            is_in_foreground: place != Place::Background,
             has_one_sink: output.is_same(&errors),
             is_last: place == Place::Last,
         };
@@ -186,14 +187,22 @@ impl Shell<'_> {
             self.jobs.push(number);
             return Ok(0);
         }
-        let outcome = self.system.wait(number);
+
+        let mut written = 0;
+        let code = loop {
+            let outcome = self.system.wait(number);
+            written |=
+                self.write(&output, &outcome.output)? | self.write(&errors, &outcome.errors)?;
+            if !self.system.is_still_running() {
+                break outcome.code;
+            }
+        };
         self.keep_unread_input();
-        let written =
-            self.write(&output, &outcome.output)? | self.write(&errors, &outcome.errors)?;
-        Ok(outcome.code.max(written))
+        self.system.release(number);
+        Ok(code.max(written))
     }
 
-    /// A file gets the output only when the program has ended, which a program in the background never does.
+    /// A file gets the output only while the shell waits for the program.
     fn target(&mut self, sink: &Sink, own: Target, place: Place) -> Target {
         match sink {
             Sink::System(target) => *target,

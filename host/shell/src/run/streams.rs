@@ -67,6 +67,7 @@ impl Shell<'_> {
         match sink {
             Sink::System(Target::Discard) => {}
             Sink::System(target) => self.system.print(*target, data),
+            Sink::File(_) if data.is_empty() => {}
             Sink::File(path) => {
                 if let Err(error) = self.system.write(path, data, Write::Append) {
                     return Ok(self.complain(format_args!("cannot write {path}: {error}")));
@@ -113,13 +114,7 @@ impl Shell<'_> {
     pub(crate) fn read_all(&mut self) -> Vec<u8> {
         match &self.streams.input {
             Some(input) => input.take(),
-            None => {
-                let lines = std::iter::repeat_with(|| self.system.read_line());
-                lines
-                    .take_while(|line| !line.is_empty())
-                    .flatten()
-                    .collect()
-            }
+            None => self.system.read_to_end(),
         }
     }
 

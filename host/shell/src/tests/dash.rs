@@ -40,7 +40,7 @@ fn only_wait_waits_for_a_sleep_in_the_background() {
 
 #[test]
 fn printf_writes_any_byte() {
-    let (_, fake) = run(r"printf '\377%s' a > /f; echo '\0376' >> /f");
+    let (_, fake) = run(r"printf '\377%s' a > /f; echo -e '\0376' >> /f");
     assert_eq!(fake.read("/f").unwrap(), b"\xffa\xfe\n");
 }
 

@@ -6,6 +6,7 @@ import datetime
 import fcntl
 import locale
 import os
+import platform
 import socket
 import sqlite3
 import ssl
@@ -141,7 +142,7 @@ def formats():
         os.makedirs(f"{folder}/a/b")
         for path in (f"{folder}/a/b", ".."):
             os.chdir(path)
-        print(os.getcwd().removeprefix(folder), attempt(os.chdir, ""))
+        print(os.getcwd().removeprefix(folder), attempt(os.chdir, ""), platform.system())
         os.chdir(start)
 
 

@@ -90,6 +90,7 @@ impl<'a> Steps<'a> {
         let (code, root) = tokio::runtime::Handle::current().block_on(running)?;
         *tree = Tree::scan(&root).context("cannot read the files of the step")?;
         tree.remove("/dev");
+        tree.remove("/.dockerenv");
 
         let mut outcome = Outcome {
             code,

@@ -19,6 +19,7 @@ use crate::project::files::{self, Names, title};
 use crate::project::load::ProjectArgs;
 use crate::project::ownership::Owner;
 use crate::project::stack;
+use crate::project::survey::ANONYMOUS_LABEL;
 use crate::rollout::progress;
 use crate::runtime::block_on;
 use crate::terminal::output::warn;
@@ -100,6 +101,12 @@ impl Down {
         }
 
         if !self.volumes {
+            for volume in client.volumes().await? {
+                let is_disposable = volume.labels.contains_key(ANONYMOUS_LABEL);
+                if is_disposable && is_own(&volume.labels) && removed == Removed::AllServices {
+                    self.remove_volume(client, &volume.name).await?;
+                }
+            }
             return Ok(removed);
         }
         for volume in client.volumes().await? {

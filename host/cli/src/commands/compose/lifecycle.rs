@@ -4,14 +4,14 @@ use clap::Args;
 use futures::future::try_join_all;
 use minicloud_client::Client;
 use minicloud_client::types::{Mode, ServiceSummary, UpdateService};
-use minicloud_compose::Condition;
+use minicloud_compose::{Condition, Flavour, Wanted};
 use minicloud_core::spec::ServiceMode;
 
 use super::labels::{self, STOPPED};
 use super::node::ProjectNode;
 use crate::local_node::data_dir::Choice;
 use crate::project::load::ProjectArgs;
-use crate::project::{declare, wait};
+use crate::project::{declare, files, wait};
 use crate::runtime::block_on;
 
 /// Values of the label [`STOPPED`] for a global service and a global job.
@@ -72,9 +72,26 @@ impl Start {
 
 impl Restart {
     pub fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
-        let name = self.project.within(outer).name()?;
+        let args = self.project.within(outer);
+        let name = args.name()?;
         let node = ProjectNode::find(choice, &name)?;
-        block_on(async { restart(&node.client(&name).await?, &name, &self.services).await })
+        let wanted = Wanted {
+            services: self.services.clone(),
+            ..Wanted::default()
+        };
+        // A project can restart by its name alone.
+        let project = args
+            .load()
+            .and_then(|loaded| args.translate(&loaded, Flavour::Compose, wanted));
+
+        block_on(async {
+            let client = node.client(&name).await?;
+            existing(&client, &name, &self.services).await?;
+            if let Ok(project) = &project {
+                files::check_unchanged(&client, project).await?;
+            }
+            restart(&client, &name, &self.services).await
+        })
     }
 }
 

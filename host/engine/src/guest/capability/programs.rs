@@ -3,8 +3,9 @@
 //! The calls only send messages. The module `programs` of the engine runs the instances.
 use tokio::sync::{mpsc, oneshot};
 use wasmtime::component::{ComponentType, Lift, Linker, Lower};
-use wasmtime_wasi::p2::pipe::{MemoryInputPipe, MemoryOutputPipe};
+use wasmtime_wasi::p2::pipe::MemoryInputPipe;
 
+use super::capture::Capture;
 use crate::guest::store::GuestState;
 
 const INTERFACE: &str = "minicloud:shell/programs@0.1.0";
@@ -71,7 +72,7 @@ pub struct Invocation {
     /// Without it, the program reads the standard input of the task.
     pub input: Option<MemoryInputPipe>,
     /// What is captured of standard output and standard error.
-    pub captured: [MemoryOutputPipe; 2],
+    pub captured: [Capture; 2],
 }
 
 impl Invocation {

@@ -110,7 +110,9 @@ fn unpack(
     let target = entry.link_name_bytes().unwrap_or_default().into_owned();
     let target = Path::new(OsStr::from_bytes(&target));
     match entry.header().entry_type() {
-        EntryType::Directory => writer.folder(path).map(drop)?,
+        EntryType::Directory => {
+            writer.folder_with_mode(path, entry.header().mode().unwrap_or(0o755))?
+        }
         // Old archives mark a folder only in this way.
         EntryType::Regular if entry.path_bytes().ends_with(b"/") => {
             writer.folder(path).map(drop)?

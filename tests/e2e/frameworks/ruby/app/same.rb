@@ -45,6 +45,7 @@ show(:modes) do
     [folder, *Dir["#{folder}/*"]].map { File.stat(_1).mode.to_s(8) }
   end
 end
+show(:folder) { Dir.chdir('/tmp') { Dir.chdir('..') { Dir.pwd } } }
 show(:locks) do
   Tempfile.create do |first|
     File.open(first.path) do |second|

@@ -7,8 +7,17 @@ use minicloud_compose::Project;
 
 /// Whether tasks of the service have ended and will not be restarted.
 pub async fn has_ended(client: &Client, service: &str) -> anyhow::Result<bool> {
-    let progress = current_progress(client, service).await?;
-    Ok(progress.is_some_and(|progress| !progress.given_up.is_empty()))
+    let Some(progress) = current_progress(client, service).await? else {
+        return Ok(false);
+    };
+    let is_complete = progress.job.is_some_and(|job| job.total > 0) && progress.converged;
+    if !is_complete || progress.running > 0 || progress.is_scheduled {
+        return Ok(!progress.given_up.is_empty());
+    }
+
+    // A job would wait for good for a volume that a running service keeps to itself.
+    let task = client.service(service).await?.spec.task;
+    Ok(task.settings.share_volumes || task.volumes().next().is_none())
 }
 
 /// Waits until no task of the project runs, and none will be started.

@@ -19,6 +19,8 @@ use crate::spec::{HostMount, RunSpec};
 pub const ROOT_FOLDER: &str = "root";
 /// It exists beside the folder when that is complete. A task that wakes finds its files again.
 pub const COMPLETE: &str = "root.complete";
+/// Programs look for this file to choose the paths of their volumes.
+const CONTAINER_MARK: &str = ".dockerenv";
 const USUAL_FOLDERS: [&str; 5] = ["dev/shm", "root", "run", "tmp", "var/tmp"];
 
 pub struct Root {
@@ -111,6 +113,7 @@ impl Root {
         for name in USUAL_FOLDERS {
             fs::create_dir_all(self.folder.join(name)).ok();
         }
+        File::create(self.folder.join(CONTAINER_MARK)).ok();
         for (path, host) in &self.mounts {
             let is_folder = host.as_ref().is_some_and(|host| !host.is_file());
             let folder = path.parent().filter(|_| !is_folder).unwrap_or(path);

@@ -60,14 +60,24 @@ pub fn recognise(root: &Path, path: &str, file: &File) -> Option<Unsaved> {
     }
 
     // SQLite also opens a file for writing that it only reads. It has a journal only for a change.
+    let copied = || {
+        fs::metadata(root.with_file_name(COMPLETE))
+            .and_then(|it| it.modified())
+            .ok()
+    };
     let is_changed = || {
-        let copied = fs::metadata(root.with_file_name(COMPLETE)).and_then(|it| it.modified());
         file.metadata()
-            .is_ok_and(|own| own.len() == 0 || own.modified().ok() > copied.ok())
+            .is_ok_and(|own| own.len() == 0 || own.modified().ok() > copied())
+    };
+    // The root has an empty file in place of one that is mounted.
+    let is_mounted = |name| {
+        let found = fs::metadata(root.join(folders.join("/")).join(name));
+        found.is_ok_and(|it| it.len() == 0 && it.modified().ok() <= copied())
     };
     let database = match name.strip_suffix("-journal") {
         // Celery computes its schedule again.
         _ if name.starts_with("celerybeat-schedule") => return None,
+        Some(database) if is_mounted(database) => return None,
         Some(database) => database,
         None if DATABASES.iter().any(|it| name.ends_with(it)) && is_changed() => name,
         None if STORED.iter().any(|it| name.ends_with(it)) && !is_asset => name,
@@ -102,6 +112,7 @@ mod tests {
         let root = scratch.path().join("root");
         fs::create_dir_all(root.join("app/instance")).unwrap();
         fs::write(root.join("app/manage.py"), "pass").unwrap();
+        fs::write(root.join("app/mounted.db"), "").unwrap();
         fs::write(root.with_file_name(COMPLETE), "").unwrap();
         let full = File::open(root.join("app/manage.py")).unwrap();
         let empty = tempfile::tempfile().unwrap();
@@ -131,6 +142,7 @@ mod tests {
         assert_eq!(found("app/places.db", &full), None);
         for path in [
             "app/static/images/a.png",
+            "app/mounted.db-journal",
             "data/server.log",
             "tmp/a.db",
             "app/staticfiles/media/a.png",

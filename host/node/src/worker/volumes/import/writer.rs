@@ -63,6 +63,16 @@ impl Writer<'_> {
         folder
     }
 
+    /// The top folder keeps its mode, and the node its access.
+    pub(super) fn folder_with_mode(&mut self, path: &Path, mode: u32) -> io::Result<()> {
+        let folder = &*self.folder(path)?;
+        if path.file_name().is_none() {
+            return Ok(());
+        }
+        let change = || fchmod(folder, Mode::from_raw_mode(mode & 0o777 | 0o700));
+        self.change(Need::Nothing, change, Effect::Changed(folder))
+    }
+
     fn enter(&self, parent: &File, name: &Path) -> io::Result<File> {
         match open_folder(parent, name) {
             Err(Errno::NOENT) => {
