@@ -4,13 +4,17 @@ use std::time::Duration;
 use minicloud_client::Client;
 use minicloud_client::types::Progress;
 use minicloud_compose::Project;
+use minicloud_core::task::TaskState;
 
 /// Whether tasks of the service have ended and will not be restarted.
 pub async fn has_ended(client: &Client, service: &str) -> anyhow::Result<bool> {
     let Some(progress) = current_progress(client, service).await? else {
         return Ok(false);
     };
-    let is_complete = progress.job.is_some_and(|job| job.total > 0) && progress.converged;
+    let is_complete = progress
+        .tasks
+        .iter()
+        .any(|it| it.state == TaskState::Complete);
     if !is_complete || progress.running > 0 || progress.is_scheduled {
         return Ok(!progress.given_up.is_empty());
     }
