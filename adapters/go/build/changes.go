@@ -65,6 +65,8 @@ var edits = []edit{
 	{"net/ipsock_posix.go", "\t\tp.ipv4MappedIPv6Enabled = true\n\t\treturn", "\n\t\treturn"},
 	{"crypto/x509/root*.go", "func loadSystemRoots(", "func loadRootsOfImage("},
 
+	{"syscall/fs_wasip1.go", "return openat(dirFd, pathPtr, pathLen,", "if fd, is := streamAt(path); is { return fd, nil }; return openat(dirFd, pathPtr, pathLen,"},
+
 	// Files have modes.
 	{"syscall/fs_wasip1.go", "var oflags oflags", "defer BeginOpening(openmode, perm).Unlock(); var oflags oflags"},
 	{"syscall/fs_wasip1.go", "errno := path_create_directory(", "defer BeginOpening(O_CREATE, perm).Unlock(); errno := path_create_directory("},

@@ -1,6 +1,6 @@
 //! The files, the network and the programs of the task, for the shell.
 use std::fs::{self, File, OpenOptions};
-use std::io::{self, Write as _};
+use std::io::{self, Read as _, Write as _};
 use std::net::{TcpStream, ToSocketAddrs};
 use std::time::{Duration, SystemTime};
 
@@ -12,6 +12,9 @@ use crate::bindings::minicloud::shell::programs;
 use crate::bindings::minicloud::task::lifecycle;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
+/// The commands of a pipe run one after the other, so such a file must end.
+const ENDLESS_FILES: [&str; 3] = ["/dev/random", "/dev/urandom", "/dev/zero"];
+const ENDLESS_BYTES: u64 = 64 << 10;
 const READ_BYTES: u64 = 64 << 10;
 /// `host/engine/src/programs/streams.rs` describes these.
 const STREAMS_VARIABLE: &str = "MINICLOUD_STREAMS";
@@ -40,7 +43,14 @@ impl System for Task {
     }
 
     fn read(&self, path: &str) -> io::Result<Vec<u8>> {
-        fs::read(path)
+        if !ENDLESS_FILES.contains(&path) {
+            return fs::read(path);
+        }
+        let mut start = Vec::new();
+        File::open(path)?
+            .take(ENDLESS_BYTES)
+            .read_to_end(&mut start)?;
+        Ok(start)
     }
 
     fn list(&self, folder: &str) -> io::Result<Vec<String>> {

@@ -84,6 +84,11 @@ fn programs_end_as_in_node_and_name_what_is_missing() {
             0,
             "in\n",
         ),
+        (
+            "sh -c 'echo in | node -e \"fs = require(process.argv[1]); fs.appendFileSync(process.argv[3], fs.readFileSync(process.argv[2]))\" fs /dev/stdin /dev/stdout'",
+            0,
+            "in\n",
+        ),
         ("tsx lib/typed.ts", 1, "/app/lib/typed.ts:9:"),
         ("node stuck.mjs", 13, "nothing can settle"),
         ("node absent.js", 1, "Cannot find module '/app/absent.js'"),

@@ -99,6 +99,13 @@ fn a_program_prints_what_it_prints_on_linux() {
         shop.shell("LANG=C.UTF-8 ruby same.rb a")
     );
 
+    let writing =
+        "File.write(\"/dev/stdout\", 1); File.open(\"/dev/stdout\", \"a\") { _1 << 2 }; puts 3";
+    assert_eq!(
+        shop.ok(&format!("run --rm app ruby -e '{writing}'")),
+        "123\n"
+    );
+
     let exit = shop
         .command("run --rm app ruby -e 'exit 7'")
         .output()

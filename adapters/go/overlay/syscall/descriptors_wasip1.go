@@ -61,7 +61,23 @@ func Write(fd int, data []byte) (int, error) {
 	return send(fd, data, nil)
 }
 
+func streamAt(path string) (fd int, isStream bool) {
+	switch path {
+	case "/dev/stdin":
+		return Stdin, true
+	case "/dev/stdout":
+		return Stdout, true
+	case "/dev/stderr":
+		return Stderr, true
+	}
+	return 0, false
+}
+
 func Close(fd int) error {
+	// A file such as /dev/stdout shares this descriptor.
+	if 0 <= fd && fd <= Stderr {
+		return nil
+	}
 	s := socketOf(fd)
 	if s == nil {
 		return closeFile(fd)

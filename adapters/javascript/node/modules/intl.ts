@@ -123,6 +123,6 @@ function evaluate(file: string): void {
 
   // Node.js has a plain space in its dates, where the data has a narrow one.
   const code = engine.decodeUtf8(engine.readFile(`${FOLDER}/${file}`));
-  const plain = file.startsWith("DateTimeFormat/") ? code.replaceAll("\u202f", " ").replaceAll("\\u202f", " ") : code;
+  const plain = file.startsWith("DateTimeFormat/") ? code.replaceAll("\\u202F", " ") : code;
   engine.evaluate(plain, `node:intl/${file}`);
 }

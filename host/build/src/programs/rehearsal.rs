@@ -2,7 +2,7 @@
 //!
 //! No program runs, and each counts as successful. Only the branches that this takes are checked. A task refuses the
 //! others when it reaches them.
-use minicloud_shell::{Outcome, Package, Process, Program, Refusal, Shell, path};
+use minicloud_shell::{Outcome, Package, Process, Program, Refusal, Shell, Target, path};
 
 use super::sandbox::{Files, Programs, Sandbox};
 use super::servers::{self, Ports};
@@ -62,6 +62,19 @@ pub fn rehearse<'a>(
     let code = Shell::new(&mut sandbox, env, &folder).run(&args);
     if let Err(problem) = zone {
         rehearsal.findings.obstacle(problem);
+    }
+
+    // The commands of a pipe run one after the other, and only the last program makes a task ready.
+    let started = &rehearsal.started;
+    let ends_in_pipe = started
+        .last()
+        .is_some_and(|it| it.output == Target::Capture && !it.is_last);
+    if ends_in_pipe
+        && start.has_clients
+        && started.iter().all(|it| it.is_in_foreground)
+        && code == 0
+    {
+        (rehearsal.findings).obstacle("its command passes the output of its server on, so the task would never become ready: end the command with the server, without a pipe");
     }
 
     let is_unseen = |file: &str| {

@@ -158,6 +158,10 @@ fn copy(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
         args,
         "r R a recursive archive f force p v verbose L n no-clobber",
     )?;
+    // `cat` can do this.
+    if options.operands.iter().any(|it| it.starts_with("/dev/std")) {
+        return None;
+    }
     let existing = if options.has("n no-clobber") {
         Existing::Keep
     } else {

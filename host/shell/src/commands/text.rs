@@ -98,7 +98,7 @@ pub(super) fn input(shell: &mut Shell<'_>, utility: &str, names: &[&str]) -> Res
     let mut data = Vec::new();
     for name in if names.is_empty() { &["-"] } else { names } {
         data.extend(match *name {
-            "-" => shell.read_all(),
+            "-" | "/dev/stdin" => shell.read_all(),
             "/dev/null" => Vec::new(),
             _ => (shell.system.read(&shell.path(name)))
                 .map_err(|error| shell.complain(format_args!("{utility}: {name}: {error}")))?,

@@ -163,6 +163,18 @@ impl Shell<'_> {
     pub(crate) fn start(&mut self, name: &str, rest: &[String], place: Place) -> Ran {
         let (output, errors) = (self.streams.output.clone(), self.streams.errors.clone());
         let input = self.streams.input.as_ref().map(|it| it.borrow().clone());
+        // Only a log can go to that of the task instead.
+        let is_log =
+            |path: &str| path.contains("log") || path.ends_with(".out") || path.ends_with(".err");
+        if let (Place::Background, Sink::File(path)) = (place, &output)
+            && !is_log(path)
+        {
+            let problem = format!(
+                "a program in the background cannot write its output to {path}: remove the '&' or the redirection"
+            );
+            return self.refuse(Refusal::Script(problem));
+        }
+
         let mut env = self.state.env();
         env.remove(MASK_VARIABLE);
         env.extend(

@@ -39,6 +39,12 @@ fn only_wait_waits_for_a_sleep_in_the_background() {
 }
 
 #[test]
+fn only_a_log_of_a_program_in_the_background_can_go_elsewhere() {
+    assert_eq!(run("python >> worker.log 2>&1 &").0, 0);
+    assert_eq!(run("python > dump.json & wait").0, 127);
+}
+
+#[test]
 fn printf_writes_any_byte() {
     let (_, fake) = run(r"printf '\377%s' a > /f; echo -e '\0376' >> /f");
     assert_eq!(fake.read("/f").unwrap(), b"\xffa\xfe\n");

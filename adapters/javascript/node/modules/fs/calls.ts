@@ -10,6 +10,12 @@ type StatOptions = { bigint: boolean; throwIfNoEntry?: boolean };
 const [READ, WRITE, READ_WRITE, CREATE, EXCLUSIVE, TRUNCATE, APPEND] = [0, 1, 2, 0o100, 0o200, 0o1000, 0o2000];
 const FLAGS: Record<string, number> = { r: READ, w: WRITE | CREATE | TRUNCATE, a: WRITE | CREATE | APPEND };
 const MODES: Record<FileKind, number> = { file: 0o100644, directory: 0o40755, symlink: 0o120777, character: 0o20666 };
+/** The paths of standard input, output and error, in that order. */
+const STREAMS = [
+  /^\/dev\/stdin$/,
+  /^\/(dev\/stdout|proc\/(1|self)\/fd\/1)$/,
+  /^\/(dev\/stderr|proc\/(1|self)\/fd\/2)$/,
+];
 const COPY_EXCLUSIVE = 1;
 const READ_BYTES = 64 << 10;
 
@@ -27,7 +33,7 @@ export const link = (from: Tagged, to: Tagged): void => at("link", from, engine.
 export const symlink = (target: Tagged, path: Tagged): void =>
   at("symlink", path, (it) => engine.symlink(textOf(target), it));
 
-export const close = (fd: number): void => attempt("close", () => engine.closeFile(fd));
+export const close = (fd: number): void => void (STREAMS[fd] ?? attempt("close", () => engine.closeFile(fd)));
 export const fsync = (fd: number): void => attempt("fsync", () => engine.sync(fd));
 export const fstat = (fd: number, options: StatOptions): object =>
   statsOf(
@@ -58,6 +64,8 @@ export function statfs(_path: Tagged, wantsBigInts: boolean): object {
 }
 
 export function open(path: Tagged, flags: Tagged, given?: Tagged): number {
+  if (streamAt(path) >= 0) return streamAt(path);
+
   const fd = at("open", path, (it) => {
     const number = flagsOf(flags.val);
     if (number & CREATE) setNextMode(given?.val);
@@ -91,7 +99,7 @@ export const writev = (fd: number, parts: Uint8Array[], position?: bigint): numb
   write(fd, Buffer.concat(parts), position);
 
 export function readFile(file: Tagged, { flag = "r" }): Uint8Array {
-  if (file.tag === "path" && flag === "r") return at("open", file.val, engine.readFile);
+  if (file.tag === "path" && flag === "r" && streamAt(file.val) < 0) return at("open", file.val, engine.readFile);
 
   return withFile(file, flag, (fd) => {
     const chunks = [];
@@ -193,6 +201,11 @@ function withFile<T>(file: Tagged, flag: string, use: (fd: number) => T, mode?: 
   } finally {
     close(fd);
   }
+}
+
+function streamAt(path: Tagged): number {
+  const text = textOf(path);
+  return text.startsWith("/dev/") || text.startsWith("/proc/") ? STREAMS.findIndex((it) => it.test(text)) : -1;
 }
 
 function flagsOf(flags: number | string | null): number {

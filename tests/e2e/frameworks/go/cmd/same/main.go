@@ -30,7 +30,7 @@ func main() {
 		os.Exit(must(strconv.Atoi(os.Args[2])))
 	case "self":
 		fmt.Println(version, must(os.Executable()), must(os.Getwd()), must(os.Hostname()) == os.Getenv("HOSTNAME"))
-		fmt.Printf("%s", must(io.ReadAll(os.Stdin)))
+		os.WriteFile("/dev/stdout", must(io.ReadAll(os.Stdin)), 0o644)
 	case "write":
 		fmt.Println(os.WriteFile(os.Args[2], nil, 0o644))
 	case "all":
