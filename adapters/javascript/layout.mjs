@@ -31,7 +31,7 @@ export const SNAPSHOT_BUNDLE = "dependencies";
  *
  * @typedef {object} Assets
  * @property {string} folder
- * @property {boolean} comeFirst Otherwise, a file only takes the place of a response with the status 404.
+ * @property {boolean} comeFirst Otherwise, a file is the last route of the application.
  */
 
 /** Finds the static properties of `RegExp` that describe the last match. Providing them slows all expressions down. */

@@ -12,6 +12,7 @@ mod migrations;
 mod node;
 mod node_builds;
 mod node_sqlite;
+mod node_tls;
 mod packages;
 mod postgres;
 mod programs;

@@ -5,6 +5,7 @@ import { type Assets, PROGRAMS, PROJECT_FOLDER, type Program } from "../layout.m
 import { startClock } from "./clock.ts";
 import { console, reportError } from "./console.ts";
 import { readSupport } from "./files.ts";
+import { type HonoApplication, asHono } from "./http/last-route.ts";
 import { recordMatches } from "./last-match.ts";
 import { type Uncaught, beginsWork, setUncaught, waitUntil, wake } from "./lifetime.ts";
 import { type Module, evaluate } from "./linker.ts";
@@ -21,15 +22,17 @@ export interface Application {
   fetch: Fetch;
   port: number;
   assets?: Assets;
+  /** The default export, if it is an application of Hono. Assets that do not come first need one. */
+  hono?: HonoApplication;
   unserved?: string[];
 }
+
+type Files = Pick<Application, "assets" | "hono">;
 
 // The exit code of Node.js.
 const UNSETTLED_AWAIT = 13;
 
 let served: Application | undefined;
-/** Whether the application has started its own server, which gets all requests. */
-let hasOwnServer = false;
 let isServing = false;
 let stopSignal = "SIGTERM";
 let stop: Cancellable<void> | undefined;
@@ -39,15 +42,14 @@ export function application(): Application {
   return served;
 }
 
-/** Takes the handler of a module that starts a server instead of exporting it. */
+/** Takes the handler of a module that starts a server instead of exporting it. That server gets all requests. */
 export function setOwnServer(fetch: Fetch, port: number): void {
-  hasOwnServer = true;
-  setServed(fetch, port);
+  setServed(fetch, port, {});
 }
 
-function setServed(fetch: Fetch, wanted: unknown): void {
+function setServed(fetch: Fetch, wanted: unknown, files: Files): void {
   const port = Number(wanted);
-  served = { fetch, port: Number.isInteger(port) && port > 0 && port < 1 << 16 ? port : 0 };
+  served = { fetch, port: Number.isInteger(port) && port > 0 && port < 1 << 16 ? port : 0, ...files };
   wake();
 }
 
@@ -90,7 +92,7 @@ export async function start(): Promise<number> {
 
   isServing = true;
   setUncaught(reportError);
-  Object.assign(application(), { assets: hasOwnServer ? undefined : program.assets, unserved: program.unserved });
+  application().unserved = program.unserved;
   return application().port;
 }
 
@@ -98,8 +100,21 @@ function takeDefault(exports: Module, program: Program): void {
   const exported = exports.default as { fetch?: Fetch; port?: unknown } | undefined;
   if (served || program.kind === "program") return;
 
-  if (typeof exported?.fetch === "function") setServed(exported.fetch.bind(exported), exported.port);
-  else if (program.kind === "server" && !program.callsServe) throw noServer();
+  if (typeof exported?.fetch === "function") {
+    setServed(exported.fetch.bind(exported), exported.port, filesOf(exported, program));
+  } else if (program.kind === "server" && !program.callsServe) throw noServer();
+}
+
+/** Only Hono shows whether a request has passed all middleware, such as a login. */
+function filesOf(exported: object, { assets, callsServe }: Program): Files {
+  const hono = asHono(exported);
+  if (!assets || assets.comeFirst || hono) return { assets, hono };
+  if (callsServe || env.MINICLOUD_SKIP?.split(",").some((it) => it.trim() === "fetch:public")) return {};
+
+  throw new Error(
+    `the files of ${assets.folder} would bypass the login of this handler: export the application of Hono itself, ` +
+      "use serveStatic, or name the folder in assets.directory of wrangler; to run without them, add 'fetch:public' to 'skip'",
+  );
 }
 
 function end(program: Program, exports: Module | undefined): never {

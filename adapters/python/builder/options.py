@@ -11,6 +11,7 @@ class Known(NamedTuple):
 
 
 # Most options are about caches, output, the place of the installation, or how a package is compiled.
+# --no-deps is harmless: the image can only have more packages, and a conflict among them stops the build.
 UV_FLAGS = """
     --quiet,-q --verbose,-v --no-cache,-n --no-progress --compile-bytecode --compile --no-compile-bytecode --native-tls
     --no-build-isolation --no-build --no-python-downloads --no-managed-python --managed-python --no-config --refresh
@@ -21,7 +22,7 @@ KNOWN = {
     "pip": Known(
         UV_FLAGS
         + """
-        --upgrade,-U --no-cache-dir --user --no-deps,--no-dependencies --no-index --pre --prefer-binary --no-compile
+        --upgrade,-U --no-cache-dir --user --no-deps,--no-dependencies --no-index --prefer-binary --no-compile
         --disable-pip-version-check --no-warn-script-location --no-warn-conflicts --break-system-packages --system
         --force-reinstall --ignore-installed,-I --require-hashes --no-input --no-color --use-pep517 --no-use-pep517
         --isolated --no-clean --ignore-requires-python --no-python-version-warning --strict --exact --all-extras

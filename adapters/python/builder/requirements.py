@@ -81,6 +81,8 @@ def add_line(needs: Needs, base: Path, line: str, lines: list[str]) -> None:
         needs.obstacles.append((subject_of(shown), f"the requirement '{shown}' uses a variable: write its value there"))
     elif needs.limit and (location := LOCATION.fullmatch(line)):
         lines += located_option(needs, base, location[1], location[2].strip("\"'"))
+    elif line == "--pre":
+        needs.obstacles.append((line, "the option --pre is not supported: remove it, and pin the versions"))
     elif needs.limit and line.startswith("--no-index"):
         needs.has_no_index = True
     elif needs.limit and line.startswith(("-r", "-c", "--requirement", "--constraint")):

@@ -14,6 +14,7 @@ from .project import Project
 
 PIP_KEYS = ("index-url", "extra-index-url", "find-links", "constraint", "requirement", "no-index")
 TRUE = ("1", "true", "yes", "on")
+FALSE = ("", "0", "false", "no", "off")
 # The option of pip that each variable stands for.
 VARIABLES = {
     "pdm": {"PDM_PYPI_URL": "index-url"},
@@ -28,7 +29,12 @@ VARIABLES = {
         "UV_CONSTRAINT": "constraint",
     },
 }
-UNSUPPORTED = {"uv": ("UV_OVERRIDE", "UV_EXCLUDE", "UV_EXCLUDE_NEWER", "UV_RESOLUTION", "UV_CONFIG_FILE")}
+# These would choose other packages or versions.
+UNSUPPORTED_PIP_KEYS = ("pre", "all-releases", "only-final", "uploaded-prior-to", "editable", "group", "dry-run")
+UNSUPPORTED = {
+    "pip": tuple(f"PIP_{key.upper().replace('-', '_')}" for key in UNSUPPORTED_PIP_KEYS),
+    "uv": ("UV_OVERRIDE", "UV_EXCLUDE", "UV_EXCLUDE_NEWER", "UV_RESOLUTION", "UV_PRERELEASE", "UV_CONFIG_FILE"),
+}
 UV_FLAGS = {"UV_NO_DEV": "--no-dev", "UV_NO_DEFAULT_GROUPS": "--no-default-groups"}
 
 
@@ -40,7 +46,7 @@ def add_flags(program: str, env: dict[str, str], options: Options) -> None:
 
 def apply(needs: Needs, base: Path, program: str, env: dict[str, str]) -> None:
     """Call this after the command was followed, because its own index comes before that of a setting."""
-    if name := next((name for name in UNSUPPORTED.get(program, ()) if env.get(name)), None):
+    if name := next((name for name in UNSUPPORTED.get(program, ()) if env.get(name, "").lower() not in FALSE), None):
         raise BuildError(f"the variable {name} is not supported: remove it, and pin the versions")
 
     settings = of_pip_files(needs, base, env) if program in ("pip", "pipenv") else {}
@@ -102,4 +108,6 @@ def of_pip_files(needs: Needs, base: Path, env: dict[str, str]) -> dict[str, str
 
     sections = (parser[section] for section in ("global", "install") if section in parser)
     found = {key.removeprefix("--").replace("_", "-"): value for section in sections for key, value in section.items()}
+    if key := next((key for key in UNSUPPORTED_PIP_KEYS if found.get(key, "no").lower() not in FALSE), None):
+        raise BuildError(f"'{key}' in the settings of pip is not supported: remove it, and pin the versions")
     return {key: value for key, value in found.items() if key in PIP_KEYS}

@@ -83,6 +83,10 @@ class SettingsTest(FolderTest):
         for arguments, text in [
             (({}, {"PIP_CONSTRAINT": "/c.txt"}), "image lacks"),
             (({"etc/pip.conf": "index-url"},), "cannot read /etc/pip.conf"),
+            (({}, {"PIP_PRE": "1"}), "PIP_PRE"),
+            (({"etc/pip.conf": "[install]\npre = true"},), "'pre' in the settings"),
+            (({}, {}, "pip", "pip", ["--pre", "six"]), "--pre"),
+            (({"app/r.txt": "--pre\nsix"}, {}, "pip", "pip", ["-r", "r.txt"]), "--pre"),
             (({}, {"UV_OVERRIDE": "a.txt"}, "uv"), "UV_OVERRIDE"),
             (({"app/pyproject.toml": poetry}, {}, "poetry", "poetry", []), "six has its own source"),
         ]:

@@ -7,8 +7,10 @@ mod context;
 mod copy;
 pub mod go;
 mod instructions;
+mod left_out;
 mod node_tools;
 mod pip_config;
+mod programs;
 pub mod ruby;
 mod run;
 mod stage;
@@ -48,6 +50,8 @@ pub struct Recipe {
     pub gems: Vec<ruby::Install>,
     /// Whether a stage that it needs is based on Go.
     pub has_go: bool,
+    /// Whether a step runs npm, pnpm or Yarn.
+    runs_npm: bool,
     /// What `go build` would write, in any stage.
     pub compilations: Vec<go::Compilation>,
     /// The steps that need a tool, for the plan.
@@ -147,6 +151,7 @@ impl Evaluator<'_, '_> {
         stage.process.accept(&self.options.skip);
         self.check_base(&stage);
         self.check_links(&stage);
+        self.check_absent(&stage);
         self.check_unset(&stage);
         stage.process.modes = stage.files.modes.clone();
         self.finish_go(&mut stage);

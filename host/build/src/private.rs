@@ -139,6 +139,19 @@ impl Private {
         self.named(path).is_some()
     }
 
+    /// Whether the project says that this path is private, so that no line of `.dockerignore` includes it.
+    pub fn is_certain(&self, path: &Path) -> bool {
+        self.named(path).is_some_and(|known| known.is_certain)
+    }
+
+    /// Whether a file is a private key that the project does not name as a secret.
+    pub fn is_unnamed_key(&self, path: &Path) -> bool {
+        let is_small = |found: fs::Metadata| found.is_file() && found.len() <= text_file::BYTES_MAX;
+        fs::symlink_metadata(path).is_ok_and(is_small)
+            && !self.is_named(path)
+            && fs::read(path).is_ok_and(|content| keys::is_key(path, &content))
+    }
+
     /// The path as `.dockerignore` and messages have it.
     pub fn relative<'a>(&self, path: &'a Path) -> &'a Path {
         path.strip_prefix(&self.project).unwrap_or(path)

@@ -252,7 +252,7 @@ pub const PROGRAM_STABLE_TIME: Duration = Duration::from_secs(2);
 pub const PROGRAM_EARLY_ENDS_MAX: usize = 4;
 /// The maximum number of compiled programs in one image.
 pub const PROGRAMS_PER_IMAGE_MAX: usize = 16;
-/// The maximum size of the output of a program that goes into a pipe or a file.
+/// The maximum size of the output of a program that goes into a pipe or a variable.
 pub const PROGRAM_OUTPUT_BYTES_MAX: usize = 16 << 20;
 /// A program waits when so much of its output has not reached its file or pipe yet.
 pub const PROGRAM_OUTPUT_PIECE_BYTES: usize = 256 << 10;

@@ -9,6 +9,7 @@ const APPLICATION: &str = "import { Hono } from 'hono';
     import { basicAuth } from 'hono/basic-auth';
     const app = new Hono();
     app.use('/private/*', basicAuth({ username: 'a', password: 'b' }));
+    app.use('/hidden/*', (c, next) => c.req.query('key') ? next() : c.notFound());
     app.get('/price', (c) => c.text((1234.5).toLocaleString(c.req.query('in'))));";
 
 fn project(ending: &str) -> Option<Shop> {
@@ -16,6 +17,7 @@ fn project(ending: &str) -> Option<Shop> {
     shop.write("package.json", MANIFEST);
     shop.write("index.js", format!("{APPLICATION}\n{ending}"));
     shop.write("public/private/report.csv", "secret");
+    shop.write("public/hidden/plan.txt", "secret");
     shop.write(
         "compose.yml",
         "services: {web: {build: ., ports: ['8000:80']}}",
@@ -36,6 +38,10 @@ fn a_login_comes_before_the_public_files_and_other_locales_throw() {
     shop.ok("compose up -d");
     assert_eq!(get(&shop, "/private/report.csv").0, 401);
     assert_eq!(get(&shop, "/private%2Freport.csv").0, 404);
+    assert_eq!(get(&shop, "/%70rivate/report.csv").0, 401);
+    assert_eq!(get(&shop, "/note%2Etxt").0, 308);
+    assert_eq!(get(&shop, "/hidden/plan.txt").0, 404);
+    assert_eq!(get(&shop, "/hidden/plan.txt?key=1").1, "secret");
     assert_eq!(get(&shop, "/note.txt"), (200, "patched\n".to_owned()));
     assert_eq!(get(&shop, "/price"), (200, "1,234.5".to_owned()));
     assert_eq!(get(&shop, "/price?in=de").0, 500);
@@ -51,6 +57,10 @@ fn a_login_comes_before_the_public_files_and_other_locales_throw() {
         &shop.refused("run --rm -e TZ=Asia/Tokyo app"),
         "does not support TZ",
     );
+
+    shop.replace("index.js", "default app", "default { fetch: app.fetch }");
+    shop.ok("build -t app .");
+    assert_contains(&shop.refused("run --rm app"), "'fetch:public'");
 }
 
 #[test]

@@ -166,6 +166,10 @@ fn tasks_share_their_locks_and_no_random_values() {
     assert_contains(&shop.refused(&locking(1)), "BlockingIOError");
     assert_contains(&shop.refused("run --rm app python -O -c 0"), "'python:-O'");
 
+    let waiting = "import asyncio, threading\nwith (lock := threading.RLock()): asyncio.run(asyncio.to_thread(lock.acquire))";
+    let log = shop.refused(&format!("run --rm app python -c {}", quote(waiting)));
+    assert_contains(&log, "'python:RLock'");
+
     let hiding =
         "import threading\ntry: threading.Timer(1, print).start()\nexcept RuntimeError: pass";
     let log = shop.ok(&format!("run --rm app python -c {}", quote(hiding)));

@@ -221,6 +221,11 @@ fn a_server_answers_side_by_side_is_updated_under_load_and_wakes() {
         shop.ok("service ps shop_web").contains("Sleeping")
     });
     assert_eq!(get("/version"), "two in production");
+
+    let has_lost_work = || shop.ok("service logs shop_web").contains("threads left");
+    assert!(!has_lost_work());
+    get("/later");
+    wait_until("the log names the thread", has_lost_work);
 }
 
 #[test]

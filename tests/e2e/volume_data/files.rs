@@ -269,6 +269,11 @@ fn a_database_stays_with_its_log() {
         );
     }
 
+    let replacing = format!("volume cp {} data:old", local("new/a.db"));
+    let refusal = manager.refused(&replacing);
+    assert!(refusal.contains("stop that service first"), "{refusal}");
+    manager.ok("service scale files=0");
+
     // The log of a database that is replaced goes with it.
     for (source, target) in [("new/a.db", "old/a.db"), ("new/.", "old")] {
         let script = format!(

@@ -46,8 +46,13 @@ func Getpid() int {
 }
 
 func Kill(pid int, signal Signal) error {
+	// Another program of the task can have this id. If it counted as ended, a second worker would take its lock file.
+	if signal == 0 && pid < 100+1<<16 {
+		return nil
+	}
+
 	isOwn := pid <= 0 || pid == Getpid()
-	if isOwn && (signal == 0 || RaiseSignal(signal)) {
+	if isOwn && RaiseSignal(signal) {
 		return nil
 	}
 	return terminate(pid, signal)

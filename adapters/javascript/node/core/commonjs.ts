@@ -15,6 +15,10 @@ type Options = { paths?: string[] };
 
 /** The result of each specifier in each folder. */
 const resolved = new Map<string, string>();
+/** The packages whose absence the log has reported. */
+const reported = new Set<string>();
+/** The name of a package with compiled code for one kind of machine. */
+const FOR_MACHINE = /\b(linux|linuxmusl|darwin)\b/;
 
 export class Module {
   static _cache: Record<string, Module> = Object.create(null);
@@ -144,6 +148,12 @@ export function notFound(code: string, request: string, importer?: string): Erro
   const reason = manifest.leftOut.includes(name)
     ? `: the image lacks it, because only development seemed to need it; move it to "dependencies" in package.json`
     : "";
+  // The caller may catch the error, and continue without the package.
+  if (reason && !reported.has(name) && !FOR_MACHINE.test(name)) {
+    reported.add(name);
+    console.error(`minicloud: ${importer ?? "the program"} asks for the package ${name}${reason}`);
+  }
+
   const error = coded(
     code,
     `Cannot find module '${request}'${reason}${importer ? `\nRequire stack:\n- ${importer}` : ""}`,

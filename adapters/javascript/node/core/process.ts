@@ -9,6 +9,8 @@ import { absolute, hostPath, working } from "./files.ts";
 import { nextTick } from "./loop.ts";
 import { setZone } from "./zone.ts";
 
+const FIRST_PID = 100;
+
 /** The release whose behaviour the modules follow. */
 const VERSION = "22.12.0";
 const EXECUTABLE = "/usr/local/bin/node";
@@ -41,7 +43,7 @@ export const process: Loose = Object.assign(new EventEmitter(), {
   platform: "linux",
   arch: "wasm32",
   // The programs of a task share their files, and name some after their process.
-  pid: 100 + new Uint16Array(engine.random(2).buffer)[0],
+  pid: FIRST_PID + new Uint16Array(engine.random(2).buffer)[0],
   ppid: 0,
   argv: [EXECUTABLE],
   argv0: "node",
@@ -70,6 +72,8 @@ export const process: Loose = Object.assign(new EventEmitter(), {
   binding: unavailable("process.binding"),
   dlopen: (_module: unknown, path: string): never => unavailable(`the native addon ${path}`)(),
   kill(pid: number, signal: string | number = "SIGTERM"): true {
+    // Another program of the task can have this id. If it counted as ended, a second worker would take its lock file.
+    if (signal === 0 && pid > 0 && pid < FIRST_PID + 2 ** 16) return true;
     if (pid !== process.pid) throw coded("ESRCH", "kill ESRCH");
     if (signal !== 0) nextTick(() => process.emit(signal, signal) || engine.exit(exitCodeOf(signal)));
     return true;

@@ -10,8 +10,9 @@ import { Source, takeBody } from "../web/body.ts";
 import { Request } from "../web/request.ts";
 import { Response, STATUSES_WITHOUT_BODY } from "../web/response.ts";
 import { IncomingRequest, Refusal } from "./incoming.ts";
+import { withLastRoute } from "./last-route.ts";
 import { requestBegins, requestEnds } from "./open-requests.ts";
-import { findAsset, serveFile } from "./static.ts";
+import { findAsset, serveFile, withoutNeedlessEscapes } from "./static.ts";
 import { OutgoingBody, toFields } from "./wire.ts";
 
 /** The third argument of `fetch`, as on Cloudflare. All work continues after the response, with or without it. */
@@ -48,16 +49,12 @@ function answerTo(request: Request, target: string, application: Application): u
   const ask = (): unknown => runInContext(undefined, () => application.fetch(request, env, EXECUTION_CONTEXT));
   const file = application.assets && findAsset(application.assets.folder, target, request);
   if (!file) return ask();
-  if (application.assets?.comeFirst) return serveFile(file, request);
+  if (!application.hono || application.assets?.comeFirst) return serveFile(file, request);
 
-  // The middleware of the application may ask for a login.
-  return Promise.resolve(ask()).then((answer) => {
-    if (!(answer instanceof Response) || answer.status !== 404) return answer;
-
-    const unused = takeBody(answer);
-    if (unused instanceof Source) unused.cancel();
-    return serveFile(file, request);
-  });
+  const location = withoutNeedlessEscapes(target);
+  const answer = (): Response =>
+    location === target ? serveFile(file, request) : new Response(null, { status: 308, headers: { location } });
+  return withLastRoute(application.hono, answer, ask);
 }
 
 function respond(incoming: IncomingRequest, answer: unknown): HostResponse {

@@ -8,8 +8,10 @@ import { Headers } from "../web/headers.ts";
 import type { Request } from "../web/request.ts";
 import { Response } from "../web/response.ts";
 
-/** That of a letter, a digit or one of `!$&'()*+,-./:;=@\_~`. A router would not know such a path, and skip its login. */
-const NEEDLESS_ESCAPE = /%(2[146-9a-f]|3[\dabd]|4[\da-f]|5[\dacf]|6[1-9a-f]|7[\dae])/i;
+/** A router does not take such a character for a separator, and would skip the login of its folder. */
+const ESCAPED_SEPARATOR = /%(2f|5c)/i;
+/** That of a letter, a digit or one of `!$&'()*+,-.:;=@_~`. The route of a login may not match such a path. */
+const NEEDLESS_ESCAPE = /%(2[146-9a-e]|3[\dabd]|4[\da-f]|5[\daf]|6[1-9a-f]|7[\dae])/gi;
 
 /** The files of the folder of assets, by the path of their URL. An image does not change. */
 let assets: Map<string, string> | undefined;
@@ -20,8 +22,13 @@ export function findAsset(folder: string, target: string, request: Request): str
   assets ??= listAssets(folder, "/", new Map());
 
   const [encoded] = target.split("?", 1);
-  const path = NEEDLESS_ESCAPE.test(encoded) ? undefined : decodePath(encoded);
+  const path = ESCAPED_SEPARATOR.test(encoded) ? undefined : decodePath(encoded);
   return path && assets.get(path);
+}
+
+/** Returns the usual spelling of a path and its query. */
+export function withoutNeedlessEscapes(target: string): string {
+  return target.replace(/^[^?]*/, (path) => path.replace(NEEDLESS_ESCAPE, decodeURIComponent));
 }
 
 /** Returns nothing if the encoding is invalid. */

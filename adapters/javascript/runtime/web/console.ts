@@ -1,5 +1,7 @@
 // Makes the object `console`.
 
+import { tableOf } from "./table.ts";
+
 export interface ConsoleParts {
   writeOutput(text: string): void;
   writeErrors(text: string): void;
@@ -43,7 +45,8 @@ export function createConsole({
     log,
     info: log,
     debug: log,
-    table: (rows: unknown): void => log(rows),
+    table: (data: unknown, keys?: string[]): void =>
+      log(typeof data === "object" && data !== null ? tableOf(data, keys, inspect) : data),
     dir: (value: unknown, options?: object): void => log(inspect(value, options)),
     error,
     warn: error,

@@ -1,7 +1,7 @@
 """Keeps the snapshot from giving a task what a package would have computed differently in that task.
 
 While the packages are preloaded, this module records for each the variables that it reads, whether it uses something
-that differs in each process, such as random bytes, and which other packages it imports. Then it takes such packages, and
+that differs in each process, such as random bytes or the time, and which other packages it imports. Then it takes such packages, and
 all that import them, out of `sys.modules`. When the program first imports one of them, there are two cases:
 
 - All that it has read is still the same. It returns to `sys.modules` with its dependencies, which costs nearly nothing.
@@ -11,9 +11,11 @@ The decision waits for that import, because a program can set variables before i
 """
 
 import builtins
+import datetime
 import os
 import random
 import sys
+import time
 from collections.abc import Callable, Iterator
 from importlib.machinery import ExtensionFileLoader
 from types import CodeType, FrameType, ModuleType
@@ -35,6 +37,7 @@ HARMLESS = {
     # Its key and its folder are for child processes.
     ("billiard.process", "<module>"),
 }
+UNITS_PER_SECOND = (1, 10**3, 10**6, 10**9)
 # Most tasks have this value, so a package that reads it can stay in the snapshot.
 USUAL_HOME = "/root"
 
@@ -72,6 +75,7 @@ class Package:
 packages: dict[str, Package] = {}
 hidden: dict[str, Package] = {}
 is_recording = False
+began_at = 0.0
 # How often this instance has asked for random bytes.
 draws = 0
 # The generators that packages have seeded, with their state at that time, or none for a seed of their own.
@@ -82,8 +86,8 @@ urandom = os.urandom
 
 
 def record() -> None:
-    global is_recording, shared_state
-    is_recording, shared_state = True, random.getstate()
+    global began_at, is_recording, shared_state
+    began_at, is_recording, shared_state = time.time(), True, random.getstate()
     os.environ["HOME"] = USUAL_HOME
     # Packages keep references to this function, so it stays.
     vars(os).update(urandom=staticmethod(draw))
@@ -126,6 +130,10 @@ def hide(compiled: dict[str, CodeType]) -> None:
             owner.has_extension |= isinstance(getattr(module, "__dict__", {}).get("__loader__"), ExtensionFileLoader)
 
     for package in packages.values():
+        if not package.has_extension and any(map(has_time_of_build, package.modules.values())):
+            package.unshared = "time"
+
+    for package in packages.values():
         if not package.has_extension and any(other.unshared for other in package.closure(avoids_extensions=True)):
             compiled.update(package.codes)
         package.codes.clear()
@@ -133,6 +141,23 @@ def hide(compiled: dict[str, CodeType]) -> None:
             hidden[package.name] = package
             for name in package.modules:
                 del sys.modules[name]
+
+
+def has_time_of_build(module: ModuleType) -> bool:
+    """Looks at the variables of a module, because the clocks are functions in C, whose calls cannot be watched."""
+    now = time.time()
+    for value in list(getattr(module, "__dict__", {}).values()):
+        # Unlike `isinstance`, this evaluates no lazy object.
+        kind = type(value)
+        if kind is datetime.date and value == datetime.datetime.now(datetime.UTC).date():
+            return True
+        if kind is datetime.datetime and abs(value.year - time.gmtime().tm_year) <= 1:
+            value, kind = value.timestamp(), float
+        if kind is time.struct_time and value.tm_year == time.gmtime().tm_year:
+            value, kind = time.mktime(value), float
+        if (kind is int or kind is float) and any(int(began_at) * unit <= value <= now * unit for unit in UNITS_PER_SECOND):
+            return True
+    return False
 
 
 def restore(name: str, path: str) -> bool:

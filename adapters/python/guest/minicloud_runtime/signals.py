@@ -112,7 +112,8 @@ def raise_signal(number: int, /) -> None:
 
 
 def kill(pid: int, number: int, /) -> None:
-    if pid not in (0, os.getpid()):
+    # Another program of the task can have this id. If it counted as ended, a second worker would take its lock file.
+    if pid not in (0, os.getpid()) and (number or not 0 < pid < system.PROCESS_ID_MAX):
         raise ProcessLookupError(errno.ESRCH, os.strerror(errno.ESRCH))
     if number:
         raise_signal(number)

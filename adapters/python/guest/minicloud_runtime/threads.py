@@ -5,17 +5,16 @@ An event loop pauses while such a function runs.
 
 import _thread
 import asyncio
-import concurrent.futures
 import contextvars
 import sys
 import threading
 import time
 import types
-from collections.abc import Awaitable, Callable, Iterable
+from collections.abc import Awaitable, Callable
 from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Any
 
-from . import lifecycle, output, polling, preloaded, signals, workers
+from . import futures, lifecycle, output, polling, preloaded, signals, workers
 
 NO_THREADS = (
     "can't start new thread: WebAssembly has no threads; call the function directly, use asyncio.create_task,"
@@ -32,40 +31,11 @@ paused: list[workers.Worker] = []
 refused: set[str] = set()
 
 
-class Finished(Future[Any]):
-    """The future of a function that has already run. A timeout expires as if the function had begun only afterwards."""
-
-    ends_at = 0.0
-    executor: Any = None
-
-    def result(self, timeout: float | None = None) -> Any:
-        # Callers use the timeout 0 for a future that they know to be done.
-        if timeout and time.monotonic() + timeout < self.ends_at and not self.executor._shutdown:
-            self.ends_at -= timeout
-            raise TimeoutError
-        return super().result()
-
-    def done(self) -> bool:
-        self.ends_at = 0.0
-        return True
-
-    def add_done_callback(self, fn: Callable[[Any], object]) -> None:
-        self.done()
-        super().add_done_callback(fn)
-
-
-def note_done(acquiring: Any, futures: Iterable[Any]) -> None:
-    """`wait` and `as_completed` begin with this, and tell their caller that the futures are done."""
-    acquiring.futures = sorted(futures, key=id)
-    for future in acquiring.futures:
-        future.done()
-
-
 def install() -> None:
     workers.install()
+    futures.install()
     replace(_thread, start_new_thread=refuse_start, start_new=refuse_start)
     replace(ThreadPoolExecutor, submit=submit)
-    replace(vars(concurrent.futures._base)["_AcquireFutures"], __init__=note_done)
     replace(threading.Thread, start=refuse_start)
     replace(threading.Condition, wait=wait_for_notice)
     replace(
@@ -140,7 +110,7 @@ def submit(executor: Any, function: Callable[..., Any], /, *arguments: Any, **op
 
     # A function that submits to its own pool needs another worker.
     idle: list[tuple[workers.Worker, contextvars.Context]] = vars(executor).setdefault("_idle_workers", [])
-    future, started = Finished(), time.monotonic()
+    future, started = futures.Finished(), time.monotonic()
     submitted.append(function)
     try:
         worker, context = idle.pop() if idle else new_worker(executor)

@@ -13,6 +13,8 @@ import weakref
 from collections.abc import Callable
 from typing import Any, Self
 
+from . import keys, output
+
 # As many as AnyIO has threads. A pool drops further idle workers, with their thread-local values.
 IDLE_WORKERS_MAX = 40
 
@@ -97,6 +99,30 @@ class local:
         raise TypeError(f"cannot pickle '{type(self).__name__}' object")
 
 
+class RLock(_thread.RLock):  # type: ignore[misc]  # Only its stub is final.
+    """Excludes other workers. They cannot wait, because the owner continues only after they have returned."""
+
+    __slots__ = ("_minicloud_owner",)
+    _minicloud_owner: int
+
+    def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:
+        if is_held(self) and self._minicloud_owner != current.ident and not keys.is_skipped("python", "RLock"):
+            if not blocking or timeout >= 0:
+                return False
+            remedy = "a task has no threads, so release the lock before the call to a thread pool"
+            message = keys.refusal("python", "RLock", "waiting for an RLock", remedy)
+            # A pool keeps the exception in a future, which nobody may read.
+            output.stderr.write(f"minicloud: {message}\n")
+            raise RuntimeError(message)
+
+        self._minicloud_owner = current.ident
+        return take(self, blocking, timeout)
+
+    __enter__ = acquire
+
+
+is_held: Callable[[RLock], bool] = vars(_thread.RLock)["_is_owned"]
+take: Callable[[RLock, bool, float], bool] = _thread.RLock.acquire
 attribute_of = object.__getattribute__
 values_of: Callable[[local], Values] = vars(local)["_minicloud_values"].__get__
 current = Worker("", threading.main_thread())
@@ -108,7 +134,7 @@ def install() -> None:
     # Like a function in C, this one must not become a method when a class refers to it.
     get_ident = staticmethod(lambda: current.ident)
     vars(_thread).update(_local=local, get_ident=get_ident)
-    vars(threading).update(local=local, get_ident=get_ident)
+    vars(threading).update(local=local, _CRLock=RLock, get_ident=get_ident)
 
 
 def switch(owner: local) -> None:

@@ -13,6 +13,7 @@ module Minicloud
       #: () { () -> void } -> void
       def run(&)
         Host.start('stopping') { signal('TERM') }
+        $minicloud_pid = Process.pid # rubocop:disable Style/GlobalVars
         @is_last = ENV.delete('MINICLOUD_PROGRAM') == 'last'
         finish(&)
         @is_last = false
@@ -137,11 +138,14 @@ Signal.define_singleton_method(:trap) { |*args, &block| Kernel.trap(*args, &bloc
 Process.define_singleton_method(:exit!) { |*args| Kernel.exit!(*args) }
 # The programs of a task share their files, and name some after their process.
 Process.define_singleton_method(:pid) { @pid ||= Random.urandom(2).unpack1('S') + 100 }
+alias $$ $minicloud_pid # rubocop:disable Style/GlobalVars, Style/SpecialGlobalVars
 Process.define_singleton_method(:spawn) { |*args| Kernel.spawn(*args) }
 Process.define_singleton_method(:kill) do |signal, *ids|
+  # Another program of the task can have this id. If it counted as ended, a second worker would take its lock file.
+  next ids.size if signal.eql?(0) && ids.all? { _1 < 100 + (2**16) }
   raise Errno::ESRCH unless ids == [Process.pid]
 
-  Minicloud::Lifetime.signal(signal) unless signal.eql?(0)
+  Minicloud::Lifetime.signal(signal)
   1
 end
 # The C library keeps `..` and links in the path of the working directory.

@@ -30,9 +30,11 @@ module Minicloud
         Buffers.disable
         Host.serve(number)
         accept
+        of_start = Thread.list
 
         signals.pop
         drain
+        report_threads(Thread.list - of_start - [Thread.current])
         Lifetime.run_exit_handlers
         loop { Thread.stop }
       end
@@ -61,6 +63,12 @@ module Minicloud
         end
       end
 
+      # The node passes this on only if the task is falling asleep. The threads of libraries usually have a name.
+      #: (Array[Thread]) -> void
+      def report_threads(threads)
+        STDERR.write("minicloud: the program stops with threads\n") unless threads.all?(&:name) # rubocop:disable Style/GlobalStdStream
+      end
+
       #: () -> void
       def accept
         Host.start('request') do |_, (message)|
@@ -74,11 +82,12 @@ module Minicloud
       #: () -> void
       def add_thread
         @threads += 1
-        Thread.new do
+        thread = Thread.new do
           loop { answer(Request.new(@queue.pop)) }
         ensure
           @threads -= 1
         end
+        thread.name = 'requests'
       end
 
       #: (Request) -> void

@@ -8,13 +8,17 @@ use anyhow::Context as _;
 use minicloud_node_base::data_dir;
 use minicloud_shell::path::{file_name, resolve};
 
+use super::left_out::Kind;
 use crate::git;
 use crate::private::Private;
 use crate::programs::tree::{Entry, Tree, on_disk};
 
 const VERSION_CONTROL: [&str; 3] = [".git", ".hg", ".svn"];
 /// What tools have installed or generated for this machine.
-const GENERATED: [&str; 2] = ["__pycache__", "node_modules"];
+const GENERATED: [&str; 2] = ["__pycache__", PACKAGES];
+const PACKAGES: &str = "node_modules";
+/// Servers publish the files of these folders.
+const SERVED: [&str; 4] = ["assets", "public", "static", "www"];
 /// A folder with one of these is a virtual environment, or has the keys of a node.
 const MARKERS: [&str; 3] = ["pyvenv.cfg", "conda-meta", data_dir::NODE];
 /// A larger file is no key, and no copy of a secret.
@@ -24,6 +28,8 @@ pub struct Context {
     pub tree: Tree,
     /// What Docker would copy too, by its path in the tree.
     pub left_out: BTreeSet<String>,
+    /// The reason for each of those paths, if the project has its own Dockerfile. Version control has none.
+    pub(super) kinds: BTreeMap<String, Kind>,
     /// The text of each link, by its path in the tree.
     pub links: BTreeMap<String, String>,
     private: Private,
@@ -65,6 +71,19 @@ impl Context {
             };
             context.tree.insert(&inner, entry)?;
         }
+
+        for inner in &context.left_out {
+            let kind = match file_name(inner) {
+                name if VERSION_CONTROL.contains(&name) => continue,
+                PACKAGES if is_own_content(&inner[1..], &tracked) => Kind::OwnPackages,
+                PACKAGES => Kind::InstalledPackages,
+                // Packages contain keys for their tests.
+                _ if inner.contains("/node_modules/") => Kind::Other,
+                _ if context.private.is_unnamed_key(&on_disk(folder, inner)) => Kind::Key,
+                _ => Kind::Other,
+            };
+            context.kinds.insert(inner.clone(), kind);
+        }
         Ok(context)
     }
 
@@ -75,9 +94,16 @@ impl Context {
         Ok(Context {
             tree: reader.tree,
             left_out: reader.left_out,
+            kinds: BTreeMap::new(),
             links: reader.links,
             private,
         })
+    }
+
+    /// Whether `!PATH` in `.dockerignore` brings back a path that is left out.
+    pub fn can_include(&self, inner: &str) -> bool {
+        let path = on_disk(&self.private.project, inner);
+        !path.is_symlink() && !self.private.is_certain(&path)
     }
 
     /// Applies the rules for the project to a file of an archive, by its relative path there.
@@ -177,7 +203,10 @@ fn is_hidden(real: &Path, private: &Private) -> bool {
 
 fn is_left_out(real: &Path, private: &Private) -> bool {
     let name = real.file_name().unwrap_or_default().to_string_lossy();
-    let is_usual = is_usual_secret(&name) || GENERATED.contains(&&*name);
+    // If the user asks for packages, that includes their own dependencies.
+    let mut above = private.relative(real).iter().rev().skip(1);
+    let is_dependency = name == PACKAGES && above.any(|folder| folder == PACKAGES);
+    let is_usual = is_usual_secret(&name) || GENERATED.contains(&&*name) && !is_dependency;
     if real.is_dir() {
         let is_marked = MARKERS.iter().any(|marker| real.join(marker).exists());
         return (is_usual || is_marked || private.is_named(real)) && !private.is_asked_for(real);
@@ -187,6 +216,14 @@ fn is_left_out(real: &Path, private: &Private) -> bool {
     let content = is_small.then(|| fs::read(real).ok()).flatten();
     is_usual && !private.is_asked_for(real)
         || private.reason(real, &content.unwrap_or_default()).is_some()
+}
+
+/// Whether a folder of packages is more than the installation of a developer.
+fn is_own_content(folder: &str, tracked: &BTreeSet<String>) -> bool {
+    let prefix = format!("{folder}/");
+    let next = tracked.range(prefix.clone()..).next();
+    next.is_some_and(|it| it.starts_with(&prefix))
+        || folder.split('/').any(|it| SERVED.contains(&it))
 }
 
 fn is_usual_secret(name: &str) -> bool {

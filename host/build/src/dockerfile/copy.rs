@@ -5,11 +5,11 @@ use minicloud_shell::{Shell, path};
 use parse_dockerfile::{Flag, Source};
 
 use super::instructions::{NO_EFFECT, NoPrograms};
+use super::left_out::LEFT_OUT;
 use super::{Base, Evaluator, KEYS, Stage, archive, tools};
 use crate::programs::sandbox::{Files, Sandbox};
 use crate::programs::tree::{Entry, Tree};
 
-pub(super) const LEFT_OUT: &str = "COPY leaves out these secrets and files of this machine; '!PATH' in .dockerignore includes one";
 const OF_OTHER_IMAGES: &str =
     "COPY leaves out these programs and libraries of other container images";
 /// Packages are a part of the snapshot, so a stage has no files for them.
@@ -137,24 +137,21 @@ impl Evaluator<'_, '_> {
         let (tree, mut copies) = (&self.source.context.tree, Vec::new());
         for from in matches(tree, &path::resolve("/", pattern)) {
             let content = tree.get(&from).and_then(|entry| entry.content().ok());
-            match content.filter(|content| archive::is_archive(&from, content)) {
-                Some(content) => {
-                    let folder = path::resolve("/", target);
-                    match archive::unpack(
-                        &content,
-                        &folder,
-                        &mut stage.files.tree,
-                        &self.source.context,
-                    ) {
-                        Ok(left_out) => left_out
-                            .iter()
-                            .for_each(|it| self.recipe.findings.list(LEFT_OUT, it)),
-                        Err(error) => {
-                            self.obstacle_of_line(format!("cannot unpack {}: {error}", &from[1..]))
-                        }
+            let Some(content) = content.filter(|it| archive::is_archive(&from, it)) else {
+                copies.extend(self.copy_matches(&Origin::Context, &from, target, stage));
+                continue;
+            };
+
+            let (folder, context) = (path::resolve("/", target), &self.source.context);
+            match archive::unpack(&content, &folder, &mut stage.files.tree, context) {
+                Ok(left_out) => {
+                    for name in left_out {
+                        self.recipe.findings.list(LEFT_OUT, &name);
                     }
                 }
-                None => copies.extend(self.copy_matches(&Origin::Context, &from, target, stage)),
+                Err(error) => {
+                    self.obstacle_of_line(format!("cannot unpack {}: {error}", &from[1..]));
+                }
             }
         }
         copies
@@ -185,10 +182,20 @@ impl Evaluator<'_, '_> {
         }
 
         let (folder, mut copies) = (path::resolve("/", target), Vec::new());
+        if matches!(origin, Origin::Context) && pattern.contains(['*', '?', '[']) {
+            self.note_unmatched(&pattern, &folder, stage);
+        }
+
         for from in matches(tree, &pattern) {
-            let is_left_out = matches!(origin, Origin::Context) && self.note_left_out(&from);
             let is_into_folder = target.ends_with('/') || stage.files.tree.is_folder(&folder);
-            let to = match tree.get(&from) {
+            let to = match is_into_folder && !tree.is_folder(&from) {
+                true => path::resolve(&folder, path::file_name(&from)),
+                false => folder.clone(),
+            };
+            let is_left_out =
+                matches!(origin, Origin::Context) && self.note_left_out(&from, &to, stage);
+
+            match tree.get(&from) {
                 // Docker accepts a pattern without a match.
                 None if is_left_out
                     || from.contains(['*', '?', '[']) && !matches!(origin, Origin::Image(_)) =>
@@ -199,11 +206,9 @@ impl Evaluator<'_, '_> {
                     self.missing(origin, &from, &folder, stage);
                     continue;
                 }
-                Some(entry) if *entry != Entry::Folder && is_into_folder => {
-                    path::resolve(&folder, path::file_name(&from))
-                }
-                Some(_) => folder.clone(),
-            };
+                Some(_) => {}
+            }
+
             let copied = stage.files.tree.copy(tree, &from, &to);
             self.check_copied(copied, &to);
             if let Origin::Stage(other) = origin {
@@ -211,6 +216,7 @@ impl Evaluator<'_, '_> {
                     Some((path::resolve(&to, path::below(path, &from)?), *mode))
                 });
                 stage.files.modes.extend(modes);
+                (stage.files.absent).extend(other.files.absent_in_copy(&from, &to));
             }
             if let Origin::Context = origin {
                 self.note_links(&from, &to, stage);
@@ -247,27 +253,13 @@ impl Evaluator<'_, '_> {
         }
     }
 
-    /// Returns whether the path itself is left out.
-    fn note_left_out(&mut self, from: &str) -> bool {
-        let mut is_left_out = false;
-        for other in &self.source.context.left_out {
-            is_left_out |= path::below(from, other).is_some();
-            if path::below(other, from)
-                .or(path::below(from, other))
-                .is_some()
-            {
-                self.recipe.findings.list(LEFT_OUT, &other[1..]);
-            }
-        }
-        is_left_out
-    }
-
     fn missing(&mut self, origin: &Origin, from: &str, to: &str, stage: &mut Stage) {
         let name = path::file_name(from);
         let has_packages =
             !self.recipe.installs.is_empty() && PACKAGE_FOLDERS.iter().any(|it| from.contains(it));
         let has_gems =
             !self.recipe.gems.is_empty() && GEM_FOLDERS.iter().any(|it| from.contains(it));
+
         let problem = match origin {
             Origin::Context => format!(
                 "the project has no {}, or .dockerignore lists it",
@@ -297,6 +289,7 @@ impl Evaluator<'_, '_> {
             ),
             Origin::Image(image) => format!("cannot copy {from} from the container image {image}"),
         };
+
         stage.files.is_incomplete = true;
         self.obstacle_of_line(problem);
     }

@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use minicloud_shell::{Outcome, Program, Refusal, path};
 
 use super::Evaluator;
-use super::run::OWN_SETTINGS;
+use super::programs::OWN_SETTINGS;
 use super::tools::Place;
 use crate::programs::sandbox::Files;
 use crate::programs::tree::{Entry, Tree};

@@ -97,7 +97,7 @@ impl Stage {
         let (owner, last) = image.rsplit_once('/').unwrap_or(("", image));
         let name = last.split(':').next().unwrap_or(last);
         match owner.rsplit('/').next().unwrap_or(owner) {
-            "" | "docker.io" | "library" | "amd64" | "arm64v8" => {
+            "" | "docker.io" | "index.docker.io" | "library" | "amd64" | "arm64v8" => {
                 self.base != Base::Python || name == "python"
             }
             "astral" | "astral-sh" => name == "uv",

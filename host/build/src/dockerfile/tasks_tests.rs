@@ -12,7 +12,9 @@ use crate::{Dockerfile, Job, Options, Plan, Start, plan, survey};
 fn project(files: &[(&str, &str)]) -> tempfile::TempDir {
     let folder = tempfile::tempdir().unwrap();
     for (name, content) in files {
-        fs::write(folder.path().join(name), content).unwrap();
+        let path = folder.path().join(name);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, content).unwrap();
     }
     folder
 }
@@ -242,6 +244,63 @@ fn env_files_reach_the_task_as_secrets_and_a_step_only_if_git_tracks_them() {
             .any(|it| it.contains("'dockerfile:.env.local'")),
         "{plain:?}"
     );
+}
+
+#[test]
+fn a_file_that_a_task_or_a_bundler_would_miss_is_an_obstacle() {
+    let key = ("tls/key.pem", "-----BEGIN PRIVATE KEY-----\n");
+    let (packages, served) = (("node_modules/a/a.js", ""), ("public/node_modules/a", ""));
+    let env = (".env", "SECRET=1\nexport VITE_API=/api");
+    let manifest = r#"{"devDependencies": {"vite": "8"}}"#;
+    let (copy, build) = ("COPY . .", "COPY . .\nRUN npm ci && npm run build");
+    for (lines, file, expected) in [
+        (copy, key, "'!tls/key.pem' in .dockerignore includes it"),
+        ("COPY tls/key.pem /etc/", key, "'dockerfile:private'"),
+        ("COPY tls/key.pem /mounted", key, ""),
+        ("COPY tls/* /etc/", key, " /etc/key.pem"),
+        ("COPY . .\nRUN mv tls /etc/tls", key, " /etc/tls/key.pem"),
+        ("COPY . .\nRUN rm -r tls", key, ""),
+        ("COPY . .\nRUN rm tls/key.pem", key, ""),
+        ("COPY . .\nRUN rm -rf node_modules", packages, ""),
+        ("FROM python\nCOPY . .", packages, ""),
+        (build, (".env", "PUBLIC_KEY=1"), ""),
+        ("RUN --mount=target=/app true", key, ""),
+        ("COPY . .\nFROM node", key, ""),
+        ("COPY . .\nFROM node\nCOPY --from=0 /app /a", key, " /a/tls"),
+        ("COPY venv /venv", ("venv/pyvenv.cfg", ""), "COPY venv"),
+        (copy, ("venv/pyvenv.cfg", ""), ""),
+        (copy, packages, "'dockerfile:node_modules'"),
+        (build, packages, ""),
+        (build, served, "COPY public/node_modules"),
+        (build, env, "so set VITE_API with ARG"),
+        ("ENV VITE_API=/\nCOPY . .\nRUN npm run build", env, ""),
+        ("COPY . .\nRUN npm ci", env, ""),
+    ] {
+        let text = format!("FROM node\nWORKDIR /app\n{lines}");
+        let folder = project(&[("Dockerfile", &text), ("package.json", manifest), file]);
+        let mut start = Start::default();
+        start.unseen.push("/mounted".to_owned());
+
+        let plan = plan(folder.path(), &of_service(start)).unwrap();
+        let found = plan.findings.obstacles.join("\n");
+        assert!(found.contains(expected), "{lines}: {found}");
+        assert_eq!(found.is_empty(), expected.is_empty(), "{lines}: {found}");
+    }
+}
+
+#[test]
+fn packages_that_the_user_asks_for_keep_their_own_dependencies() {
+    let inner = "node_modules/a/node_modules/b/b.js";
+    let folder = project(&[
+        ("Dockerfile", "FROM node\nCOPY . /"),
+        (".dockerignore", "!node_modules"),
+        (inner, ""),
+    ]);
+
+    let options = Options::default();
+    let (source, _) = *plan(folder.path(), &options).unwrap().dockerfile.unwrap();
+    let stage = source.evaluate(&options, None).stage;
+    assert!(stage.files.tree.get(&format!("/{inner}")).is_some());
 }
 
 #[test]

@@ -66,15 +66,17 @@ pub fn rehearse<'a>(
 
     // The commands of a pipe run one after the other, and only the last program makes a task ready.
     let started = &rehearsal.started;
-    let ends_in_pipe = started
-        .last()
-        .is_some_and(|it| it.output == Target::Capture && !it.is_last);
+    let ends_in_pipe = match &started[..] {
+        [.., writer, last] if writer.output == Target::Capture && last.input.is_some() => true,
+        [.., last] => last.output == Target::Capture && !last.is_last,
+        [] => false,
+    };
     if ends_in_pipe
         && start.has_clients
         && started.iter().all(|it| it.is_in_foreground)
         && code == 0
     {
-        (rehearsal.findings).obstacle("its command passes the output of its server on, so the task would never become ready: end the command with the server, without a pipe");
+        (rehearsal.findings).obstacle("its command passes the output of its server on, so the task would never become ready: end the command with the server, without a pipe or a later command");
     }
 
     let is_unseen = |file: &str| {

@@ -3,7 +3,7 @@ use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
 use std::time::Duration;
 
-use minicloud_shell::path::{below, parent};
+use minicloud_shell::path::{below, parent, resolve};
 use minicloud_shell::{FileKind, Outcome, Package, Program, Refusal, System, Target, Write};
 
 use super::tree::{Entry, Tree};
@@ -46,6 +46,28 @@ pub struct Files {
     pub is_incomplete: bool,
     /// The modes that close a path to other users.
     pub modes: BTreeMap<String, u32>,
+    /// What `COPY` has left out, by the path that it would have.
+    pub absent: BTreeMap<String, Absent>,
+}
+
+/// A file that a stage would have in Docker.
+#[derive(Clone, Debug)]
+pub struct Absent {
+    /// The path in the project.
+    pub source: String,
+    pub line: usize,
+    /// Whether `COPY` names this file, and not just a folder above it.
+    pub is_named: bool,
+}
+
+impl Files {
+    /// What a copy of `from` at `to` lacks.
+    pub fn absent_in_copy(&self, from: &str, to: &str) -> Vec<(String, Absent)> {
+        let moved = |(at, absent): (&String, &Absent)| {
+            Some((resolve(to, below(at, from)?), absent.clone()))
+        };
+        self.absent.iter().filter_map(moved).collect()
+    }
 }
 
 pub struct Sandbox<'a> {
@@ -135,12 +157,22 @@ impl System for Sandbox<'_> {
 
     /// It also removes a folder that is not empty, because the shell only tries that for `rm -r`.
     fn remove(&mut self, path: &str) -> io::Result<()> {
-        if self.files.tree.get(path).is_none() && !self.may_exist(path) {
+        let is_known = self.files.tree.get(path).is_some() || self.files.absent.contains_key(path);
+        if !is_known && !self.may_exist(path) {
             return Err(not_found());
         }
+
         self.files.tree.remove(path);
         self.files.modes.remove(path);
+        self.files.absent.retain(|at, _| below(at, path).is_none());
         Ok(())
+    }
+
+    /// The shell moves the files one by one, and cannot see those that are absent.
+    fn rename(&mut self, from: &str, to: &str) -> bool {
+        let absent = self.files.absent_in_copy(from, to);
+        self.files.absent.extend(absent);
+        false
     }
 
     fn mode(&self, path: &str) -> io::Result<Option<u32>> {

@@ -129,7 +129,8 @@ fn remove(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
     names.retain(|name| !options.has("f force") || shell.operand(name).is_ok());
     for_each(shell, "rm", &names, |system, path, name| {
         match system.kind(path) {
-            None if options.has("f force") => Ok(()),
+            // It can be a link without a target.
+            None if options.has("f force") => system.remove(path).or(Ok(())),
             Some(FileKind::Folder) if !options.has("r R recursive") => {
                 Err(io::ErrorKind::IsADirectory.into())
             }
@@ -162,6 +163,7 @@ fn copy(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
     if options.operands.iter().any(|it| it.starts_with("/dev/std")) {
         return None;
     }
+
     let existing = if options.has("n no-clobber") {
         Existing::Keep
     } else {
@@ -171,6 +173,7 @@ fn copy(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
         true => Modes::Preserved,
         false => Modes::Masked,
     };
+
     transfer(shell, "cp", &options, |system, from, to| {
         match system.kind(from) {
             Some(FileKind::Folder) if !options.has("r R a recursive archive") => {

@@ -66,6 +66,7 @@ fn printf(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
     let args = args.strip_prefix(&["--".to_owned()]).unwrap_or(args);
     let (format, mut values) = args.split_first().filter(|(format, _)| *format != "-v")?;
     let (format, mut text) = (unescaped_bytes(format, Escapes::Format), Vec::new());
+
     loop {
         let (mut chars, before) = (format.iter().copied(), values.len());
         while let Some(c) = chars.next() {
@@ -87,6 +88,7 @@ fn printf(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
                 Some(_) => return None,
             }
         }
+
         if values.is_empty() || values.len() == before || text.len() > PIPE_BYTES_MAX {
             return Some(shell.print(text));
         }

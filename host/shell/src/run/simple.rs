@@ -164,8 +164,11 @@ impl Shell<'_> {
         let (output, errors) = (self.streams.output.clone(), self.streams.errors.clone());
         let input = self.streams.input.as_ref().map(|it| it.borrow().clone());
         // Only a log can go to that of the task instead.
-        let is_log =
-            |path: &str| path.contains("log") || path.ends_with(".out") || path.ends_with(".err");
+        let is_log = |path: &str| {
+            let ending = path.rsplit_once('.').map(|(_, ending)| ending);
+            matches!(ending, Some("log" | "out" | "err"))
+                || path.split('/').any(|name| name == "log" || name == "logs")
+        };
         if let (Place::Background, Sink::File(path)) = (place, &output)
             && !is_log(path)
         {

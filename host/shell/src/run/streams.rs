@@ -142,6 +142,7 @@ impl Shell<'_> {
                     Ok(())
                 }
             };
+
             if let Err(problem) = opened {
                 return Ok(self.complain(problem));
             }

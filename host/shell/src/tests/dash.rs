@@ -41,7 +41,7 @@ fn only_wait_waits_for_a_sleep_in_the_background() {
 #[test]
 fn only_a_log_of_a_program_in_the_background_can_go_elsewhere() {
     assert_eq!(run("python >> worker.log 2>&1 &").0, 0);
-    assert_eq!(run("python > dump.json & wait").0, 127);
+    assert_eq!(run("python > catalog.json & wait").0, 127);
 }
 
 #[test]

@@ -44,6 +44,10 @@ def thread_locals():
         print(pool.submit(threading.get_ident).result() == threading.get_ident())
         print(attempt(pool.submit(time.sleep, 0.5).result, 0.01), attempt(pool.submit(time.sleep, 0.01).result, 9))
         print([done.result(0.01) for done in concurrent.futures.as_completed([pool.submit(time.sleep, 0.5)])])
+        print([len(part) for part in concurrent.futures.wait([pool.submit(time.sleep, 0.5)], 0.01)])
+        print(attempt(list, concurrent.futures.as_completed([pool.submit(time.sleep, 0.5)], 0.01)))
+        with (lock := threading.RLock()), lock:
+            print(pool.submit(lock.acquire, False).result(), pool.submit(lock.acquire, True, 0.01).result())
         last = pool.submit(time.sleep, 0.5)
     print(last.result(0.01))
     with concurrent.futures.ThreadPoolExecutor(1, initializer=setattr, initargs=(local, "user", "eve")) as pool:

@@ -185,5 +185,6 @@ fn a_setting_of_the_interpreter_that_changes_results_is_an_obstacle() {
 fn a_server_cannot_write_into_a_pipe() {
     let obstacles = |command| findings(command, &[]).obstacles.concat();
     assert!(obstacles("gunicorn app | cat").contains("without a pipe"));
+    assert!(obstacles("gunicorn app | python -m json.tool").contains("without a pipe"));
     assert_eq!(obstacles("A=$(python -V | cat); gunicorn app >> log"), "");
 }

@@ -86,9 +86,10 @@ impl Restart {
 
         block_on(async {
             let client = node.client(&name).await?;
-            existing(&client, &name, &self.services).await?;
-            if let Ok(project) = &project {
-                files::check_unchanged(&client, project).await?;
+            let services = existing(&client, &name, &self.services).await?;
+            if let Ok(mut project) = project {
+                (project.services).retain(|own| services.iter().any(|it| it.name == own.name));
+                files::check_unchanged(&client, &project).await?;
             }
             restart(&client, &name, &self.services).await
         })

@@ -115,7 +115,12 @@ async fn copy_in(
     }
     let emptied = database::old_logs_in_volume(client, &source, (volume, &name)).await?;
 
-    let packing = move |output: &mut _| pack(&source, &Path::new(".").join(name), &emptied, output);
+    let in_archive = |name: &PathBuf| Path::new(".").join(name);
+    let (name, emptied) = (
+        in_archive(&name),
+        Vec::from_iter(emptied.iter().map(in_archive)),
+    );
+    let packing = move |output: &mut _| pack(&source, &name, &emptied, output);
     archive::upload(client, (volume, ""), packing)
         .await
         .map(drop)
@@ -138,7 +143,9 @@ fn pack(source: &Path, name: &Path, emptied: &[PathBuf], output: impl Write) -> 
             }
 
             if kind.is_file() {
-                return append_file(&mut archive, &path, &name);
+                append_file(&mut archive, &path, &name)?;
+                let mut logs = database::logs_of(&name).filter(|log| emptied.contains(log));
+                return logs.try_for_each(|log| append_empty(&mut archive, &log));
             }
             archive.append_path_with_name(&path, &name)?;
             for entry in kind
@@ -160,12 +167,6 @@ fn pack(source: &Path, name: &Path, emptied: &[PathBuf], output: impl Write) -> 
         }
     }
 
-    for name in emptied {
-        let mut header = Header::new_gnu();
-        header.set_mode(0o600);
-        header.set_size(0);
-        archive.append_data(&mut header, name, io::empty())?;
-    }
     Ok(archive.finish()?)
 }
 
@@ -175,6 +176,13 @@ fn append_file(archive: &mut Builder<impl Write>, path: &Path, name: &Path) -> i
     header.set_metadata(&file.metadata()?);
     let content = Exactly(file.take(header.size()?));
     archive.append_data(&mut header, name, content)
+}
+
+fn append_empty(archive: &mut Builder<impl Write>, name: &Path) -> io::Result<()> {
+    let mut header = Header::new_gnu();
+    header.set_mode(0o600);
+    header.set_size(0);
+    archive.append_data(&mut header, name, io::empty())
 }
 
 async fn copy_out(

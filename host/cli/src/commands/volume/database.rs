@@ -1,7 +1,7 @@
 //! Keeps `volume cp` from separating a SQLite file from the log beside it.
 //!
 //! A copy without its log would lack commits, so it is refused. The log of a file that is replaced would change the new
-//! file when that is opened, so it is emptied.
+//! file when that is opened, so it is emptied. A program that has the old file open would lose its next commits.
 use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, Read};
@@ -34,6 +34,7 @@ pub async fn check_file_of_volume(client: &Client, volume: &str, path: &str) -> 
 }
 
 /// Returns the logs in a volume whose databases a copy of `source` to `target` replaces, and which it does not replace itself.
+/// Fails if a running service may use such a database.
 pub async fn old_logs_in_volume(
     client: &Client,
     source: &Path,
@@ -49,6 +50,9 @@ pub async fn old_logs_in_volume(
             let entries = fs::read_dir(&path).into_iter().flatten().flatten();
             remaining.extend(entries.map(|it| (it.path(), name.join(it.file_name()))));
         } else if status.is_file() && is_database(&path) {
+            if has_content_in(client, volume, &name).await? {
+                check_unused(client, volume, &name).await?;
+            }
             for (own, log) in logs_of(&path).zip(logs_of(&name)) {
                 if !has_content(&own) && has_content_in(client, volume, &log).await? {
                     old.push(log);
@@ -57,6 +61,19 @@ pub async fn old_logs_in_volume(
         }
     }
     Ok(old)
+}
+
+async fn check_unused(client: &Client, volume: &str, name: &Path) -> anyhow::Result<()> {
+    let users = client.volume(volume).await?.services;
+    let mut services = client.services().await?.into_iter();
+    match services.find(|it| it.replicas_running > 0 && users.contains(&it.name)) {
+        Some(service) => bail!(
+            "cannot replace the database {}, because service {} would lose commits: stop that service first",
+            name.display(),
+            service.name
+        ),
+        None => Ok(()),
+    }
 }
 
 /// Call this with the files that a copy has written below `folder`.
@@ -75,7 +92,7 @@ fn refuse(log: &str) -> anyhow::Result<()> {
     bail!("the database can be incomplete without {log}: copy its folder, which has both")
 }
 
-fn logs_of(path: &Path) -> impl Iterator<Item = PathBuf> + use<> {
+pub fn logs_of(path: &Path) -> impl Iterator<Item = PathBuf> + use<> {
     let logs = SUFFIXES.map(|suffix| {
         let mut log = path.as_os_str().to_owned();
         log.push(suffix);
@@ -98,7 +115,7 @@ fn has_content(log: &Path) -> bool {
     fs::metadata(log).is_ok_and(|it| it.is_file() && it.len() > 0)
 }
 
-async fn has_content_in(client: &Client, volume: &str, log: &Path) -> anyhow::Result<bool> {
-    let found = status_in_volume(client, (volume, &log.to_string_lossy())).await?;
+async fn has_content_in(client: &Client, volume: &str, path: &Path) -> anyhow::Result<bool> {
+    let found = status_in_volume(client, (volume, &path.to_string_lossy())).await?;
     Ok(found.is_some_and(|it| it.kind == "file" && it.size_bytes > 0))
 }

@@ -58,3 +58,7 @@ const text = "(async (a) => { await null; return a.getStore() })";
 // oxlint-disable-next-line no-eval
 const functions = [made, eval(text), vm.runInThisContext(text), vm.runInNewContext(text)];
 Promise.all(functions.flatMap((it) => [7, 8].map((store) => storage.run(store, it, storage)))).then(console.log);
+
+console.table([{ a: 1, b: "日本" }, { a: { c: 1 }, d: { e: 1, f: 2, g: 3 } }, 7, [1, [2]]]);
+console.table({ one: { a: 1, b: 2 }, two: null }, ["b", "c"]);
+for (const data of [new Map([["k", 1]]), new Set(["v"]), [], "text"]) console.table(data);

@@ -136,6 +136,7 @@ show(:append) do
   File.open(path, 'a+') { [_1.read, _1.tap(&:rewind).write('two'), _1.tap(&:rewind).read] }.tap { File.delete(path) }
 end
 show(:process) { `no-such-program` }
+show(:pid) { $$ == Process.pid } # rubocop:disable Style/SpecialGlobalVars
 show(:signal) { Queue.new.tap { |got| trap('USR1') { got << _1 } && Process.kill('USR1', Process.pid) }.pop }
 exit 0
 __END__

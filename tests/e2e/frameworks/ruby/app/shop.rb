@@ -18,6 +18,8 @@ class Shop < Sinatra::Base
   get('/wait') { MEETING.pop }
   get('/meet') { MEETING.push('met').num_waiting.to_s }
 
+  get('/later') { Thread.new { sleep 600 }.status }
+
   get '/cookies' do
     %w[a b].each { |name| response.set_cookie(name, name) }
     ''

@@ -19,9 +19,23 @@ pub async fn has_ended(client: &Client, service: &str) -> anyhow::Result<bool> {
         return Ok(!progress.given_up.is_empty());
     }
 
-    // A job would wait for good for a volume that a running service keeps to itself.
+    // A job would wait for good for a volume that a running service keeps to itself. Both must share it.
     let task = client.service(service).await?.spec.task;
-    Ok(task.settings.share_volumes || task.volumes().next().is_none())
+    for volume in task.volumes() {
+        for user in client.volume(volume).await?.services {
+            if !client
+                .service(&user)
+                .await?
+                .spec
+                .task
+                .settings
+                .share_volumes
+            {
+                return Ok(false);
+            }
+        }
+    }
+    Ok(true)
 }
 
 /// Waits until no task of the project runs, and none will be started.
