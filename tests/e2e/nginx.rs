@@ -26,16 +26,17 @@ const SERVERS: [&str; 2] = [
     location /docs { try_files $uri $uri.html @other; }
     location @other { return 410; }
     location /strict { }
+    location /known { default_type application/json; }
     location /loop { try_files $uri /loop/again; }"#,
     "location / { root ROOT; error_page 404 =200 /index.html; expires -1; }
     location /assets { expires max; }",
 ];
 const FILES: &str = "app.html index.html missing.html private/index.html private/a.txt assets/a.js assets/b.csv \
-    Report.CSV docs/guide.html folder/index.html strict/a.txt";
+    Report.CSV docs/guide.html folder/index.html strict/a.txt known/apps";
 const PATHS: &str = "/ /app.html /any/page /a.png /private/ /private/a.txt /%70rivate/a.txt //private/a.txt \
     /x/../private/a.txt /private%2Fa.txt /members/1 /assets/a.js /assets/a.js?v=1 /assets/b.csv /assets/none.js \
     /Report.CSV /Report.CSV.gz /Report.CSV.br /Report.CS%56 \
-    /health /old/1 /docs/guide /docs/none /folder /folder/ /strict /strict/ /strict/a /loop /../a";
+    /health /old/1 /docs/guide /docs/none /folder /folder/ /strict /strict/ /strict/a /loop /../a /known/apps";
 
 fn write(path: &Path, content: &str) {
     std::fs::create_dir_all(path.parent().unwrap()).unwrap();
@@ -59,7 +60,10 @@ fn answer(ip: IpAddr, port: u16, path: &str) -> String {
         ];
         // Without `expires`, nginx leaves caching to the guess of the browser.
         let is_default = *line == "cache-control: no-cache";
-        names.iter().any(|name| line.starts_with(name)) && !is_default && status != "400"
+        let is_own_type = *line == "content-type: application/json";
+        (is_own_type || names.iter().any(|name| line.starts_with(name)))
+            && !is_default
+            && status != "400"
     };
     let headers = BTreeSet::from_iter(head.lines().filter(is_compared));
     let body = Some(body.trim_end_matches(' '))

@@ -10,7 +10,7 @@ import time
 from unittest import mock
 
 from minicloud_runtime import sqlite_time, tls_ciphers, translations
-from minicloud_runtime.programs import access_log
+from minicloud_runtime.programs import access_log, proxies
 
 from . import FolderTest
 
@@ -31,6 +31,12 @@ msgstr "Birne"
 
 
 class StandInsTest(FolderTest):
+    def test_only_a_trusted_proxy_reports_the_scheme(self):
+        for trusted, scheme in (("*", "https"), ("::1, 10.0.0.0/8", "https"), (["10.0.0.2"], "http"), ("", "http")):
+            application = proxies.trusting(lambda environ, _: environ, {"forwarded_allow_ips": trusted})
+            environ = {"wsgi.url_scheme": "http", "REMOTE_ADDR": "10.0.0.1", "HTTP_X_FORWARDED_PROTO": "https"}
+            self.assertEqual(application(environ, None)["wsgi.url_scheme"], scheme, trusted)
+
     def test_the_access_log_has_the_fields_of_gunicorn(self):
         def application(environ, start_response):
             start_response("201 Created", [("X-Id", "7")])(b"ab")

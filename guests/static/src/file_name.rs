@@ -2,6 +2,7 @@
 
 /// Clients keep the file, but ask before each use whether it has changed.
 pub const REVALIDATE: &str = "no-cache";
+pub const UNKNOWN_TYPE: &str = "application/octet-stream";
 const KEEP_FOR_A_YEAR: &str = "public, max-age=31536000, immutable";
 
 /// The folders in which SvelteKit and Next.js put only files with a hash in their path.
@@ -14,7 +15,7 @@ const CLASS_CHANGES_MIN: usize = 3;
 
 /// Returns the value of `Content-Type`. Text is assumed to be UTF-8.
 pub fn content_type(name: &str) -> String {
-    known_content_type(name).unwrap_or_else(|| "application/octet-stream".to_owned())
+    known_content_type(name).unwrap_or_else(|| UNKNOWN_TYPE.to_owned())
 }
 
 /// The same, if the name has a known extension.

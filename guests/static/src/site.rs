@@ -97,7 +97,17 @@ impl Site {
                     _ if is_requested => Role::Requested,
                     _ => Role::Fallback,
                 };
-                self.send(request, &entry, role)?
+                let mut answer = self.send(request, &entry, role)?;
+
+                let headers = answer.iter_mut().flat_map(|it| &mut it.headers);
+                for (name, value) in headers {
+                    if name == "content-type" && value == file_name::UNKNOWN_TYPE {
+                        *value = file_name::known_content_type(&decision.path)
+                            .unwrap_or_else(|| decision.location.reply_type.clone())
+                            .into();
+                    }
+                }
+                answer
             }
             Outcome::Folder => {
                 let url = url_path::folder_url(decision.path.trim_matches('/'), query);

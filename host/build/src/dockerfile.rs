@@ -29,6 +29,7 @@ use parse_dockerfile::{Dockerfile, Flag};
 
 use crate::findings::Findings;
 use crate::options::Options;
+use crate::programs::tree::Entry;
 pub use context::Context;
 pub use copy::matches;
 pub use stage::{Base, Health, PYTHON_VERSION, Stage};
@@ -152,6 +153,7 @@ impl Evaluator<'_, '_> {
         self.check_base(&stage);
         self.check_links(&stage);
         self.check_absent(&stage);
+        self.check_patches(&stage);
         self.check_unset(&stage);
         stage.process.modes = stage.files.modes.clone();
         self.finish_go(&mut stage);
@@ -167,6 +169,23 @@ impl Evaluator<'_, '_> {
             self.line = *line;
             self.refuse(&KEYS.refuse("base", &format!("FROM {image}"), remedy));
         }
+    }
+
+    /// The packages of Python are in the snapshot, so a task never reads these folders.
+    fn check_patches(&mut self, stage: &Stage) {
+        let is_patch = |(path, entry): &(&str, &Entry)| {
+            let inside = path.split_once("lib/python3").map_or("", |it| it.1);
+            inside.contains("-packages/") && **entry != Entry::Folder
+        };
+        if let Some((path, _)) = stage.files.tree.below("/").find(is_patch) {
+            self.line = stage.image.1;
+            self.refuse_patch(&format!("/{path}"));
+        }
+    }
+
+    fn refuse_patch(&mut self, written: &str) {
+        let remedy = "the installed packages cannot be changed, so install a wheel with your change, or patch the module in your code";
+        self.refuse(&KEYS.refuse("site-packages", written, remedy));
     }
 
     /// In Docker, a variable that the service names without a value hides that of the image.
@@ -216,7 +235,9 @@ impl Evaluator<'_, '_> {
             .filter(|_| image.parse::<usize>().is_err())
         {
             Some(parent) => self.stage(parent).inherited(),
-            None => Stage::of_image(&image, self.line),
+            // A project without a Dockerfile can rely on Bash.
+            None if !self.source.context.has_dockerfile => Stage::of_image(&image, self.line),
+            None => Stage::of_image(&image, self.line).with_own_shell(),
         };
 
         stage.index = index;

@@ -37,6 +37,8 @@ pub struct Following<'a> {
     pub command: Vec<String>,
     pub env: &'a BTreeMap<String, String>,
     pub ports: &'a [u16],
+    /// The folders of `VOLUME`.
+    pub volumes: &'a [String],
     /// The home folder of the user that the service names, unless a variable sets it.
     pub home: Option<String>,
     /// The env files that `COPY` leaves out: each path in the task, with the file of this machine.
@@ -97,6 +99,7 @@ impl Plan {
             command: stage.process.args(start.entrypoint.as_deref(), &start.args),
             env: &stage.process.env,
             ports: &self.defaults.ports,
+            volumes: &self.defaults.volumes,
             home: (start.user.as_ref())
                 .filter(|_| !stage.has_own_home)
                 .and_then(|user| stage.home_of(user)),

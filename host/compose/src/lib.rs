@@ -23,6 +23,7 @@ mod keys;
 mod merge;
 mod parse;
 mod paths;
+mod scalars;
 mod suggest;
 mod unique;
 mod words;

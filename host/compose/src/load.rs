@@ -279,6 +279,8 @@ impl<'a> Loader<'a> {
     }
 
     fn interpolate(&mut self, node: &mut Node, env: &BTreeMap<String, String>) -> Result<()> {
+        crate::scalars::respell(node);
+
         let lookup = |name: &str| env.get(name).cloned();
         let mut variables = Variables {
             lookup: &lookup,

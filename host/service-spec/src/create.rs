@@ -89,6 +89,12 @@ fn egress_default(state: &ClusterState) -> Egress {
     }
 }
 
+/// The name of a volume that an image asks for, such as `hub-var-log` for `/var/log` of the service `hub`.
+pub fn volume_of_image(service: &str, target: &str) -> String {
+    let suffix = target.replace(|c: char| !c.is_ascii_alphanumeric(), "-");
+    format!("{service}{}", suffix.trim_end_matches('-'))
+}
+
 /// Adds a volume for each path that needs one according to the image, unless the request mounts
 /// something there.
 fn mounts(service: &str, mut mounts: Vec<Mount>, defaults: &ImageDefaults) -> Vec<Mount> {
@@ -96,14 +102,9 @@ fn mounts(service: &str, mut mounts: Vec<Mount>, defaults: &ImageDefaults) -> Ve
         if mounts.iter().any(|mount| mount.target == *target) {
             continue;
         }
-        // The volume of the service `hub` for `/var/log` gets the name `hub-var-log`.
-        let suffix: String = target
-            .chars()
-            .map(|c| if c.is_ascii_alphanumeric() { c } else { '-' })
-            .collect();
         mounts.push(Mount {
             kind: MountKind::Volume,
-            source: format!("{service}{}", suffix.trim_end_matches('-')),
+            source: volume_of_image(service, target),
             target: target.clone(),
             read_only: false,
             size_bytes: None,

@@ -29,5 +29,5 @@ pub use commands::USUAL_MASK;
 pub use commands::is_utc;
 pub use package::Package;
 pub use process::Process;
-pub use run::{ALPINE_FILE, Shell};
+pub use run::{ALPINE_FILE, DEBIAN_FILE, Shell};
 pub use system::{FileKind, Outcome, Program, Refusal, System, Target, Write};

@@ -18,6 +18,8 @@ use streams::{Buffer, Streams};
 
 /// In an image with this file, `sh` behaves like that of BusyBox, and otherwise like dash.
 pub const ALPINE_FILE: &str = "/etc/alpine-release";
+/// An image with this file has dash as its `sh`.
+pub const DEBIAN_FILE: &str = "/etc/debian_version";
 const PATH_DEFAULT: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 /// The exit code after a refusal, as for a program that is not found.
 const REFUSED: u8 = 127;
@@ -179,6 +181,17 @@ impl<'a> Shell<'a> {
             true => Ok(0),
             false => self.refuse(Refusal::Script(obstacle.to_string())),
         }
+    }
+
+    /// Whether the script runs in the `sh` of Debian, where the extensions of Bash fail.
+    pub(crate) fn is_dash(&self) -> bool {
+        !self.state.is_bash && self.system.kind(DEBIAN_FILE).is_some()
+    }
+
+    /// Reports a command of Bash that dash lacks. Returns the exit code.
+    pub(crate) fn lack_in_dash(&mut self, name: &str) -> u8 {
+        self.complain(format_args!("{name}: not found"));
+        127
     }
 
     /// Whether the script runs in the `sh` of Alpine.

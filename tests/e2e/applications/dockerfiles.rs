@@ -6,6 +6,7 @@ const DOCKERFILE: &str = r#"FROM node:22
 WORKDIR /app
 COPY . .
 USER node
+VOLUME /cache
 HEALTHCHECK CMD curl -f -H "Host: shop.example" http://localhost:3000/
 CMD ["node", "server.js"]
 "#;
@@ -44,4 +45,11 @@ fn a_service_has_the_home_the_env_file_and_the_health_check_of_its_dockerfile() 
     shop.ok("compose up -d");
     assert_eq!(node.http(8000, "/env").unwrap().1, "KEY=another-key\n");
     assert_eq!(node.http(8000, "/order").unwrap().1, "xx");
+
+    // The volume for `VOLUME` belongs to the service, and to its project.
+    shop.ok("compose exec web touch /cache/of-service");
+    assert_eq!(shop.ok("compose run --rm web ls /cache"), "");
+    assert_eq!(shop.ok("volume ls -q").lines().count(), 2);
+    shop.ok("compose down -v");
+    assert_eq!(shop.ok("volume ls -q"), "");
 }

@@ -407,6 +407,10 @@ fn after_down_a_volume_without_a_name_has_the_files_of_the_new_build() {
     for (version, expected) in [("one", "one\none"), ("two", "two\none\ntwo")] {
         shop.write("pages/version", format!("{version}\n"));
         shop.ok("compose up -d --build");
+        let volumes = shop.ok("volume ls -q");
+        shop.ok("compose run --rm web rm pages/version");
+        assert_eq!(shop.ok("volume ls -q"), volumes);
+
         let script = "cat pages/version >> /data/all; cat pages/version /data/all";
         assert_eq!(
             shop.ok(&format!("compose exec web sh -c '{script}'"))

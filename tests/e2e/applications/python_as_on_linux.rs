@@ -166,6 +166,13 @@ fn tasks_share_their_locks_and_no_random_values() {
     assert_contains(&shop.refused(&locking(1)), "BlockingIOError");
     assert_contains(&shop.refused("run --rm app python -O -c 0"), "'python:-O'");
 
+    let custom =
+        "mkdir /tmp/a; echo 'print(7)' > /tmp/a/sitecustomize.py; PYTHONPATH=/tmp/a python -c 0";
+    assert_eq!(
+        shop.ok(&format!("run --rm app sh -c {}", quote(custom))),
+        "7\n"
+    );
+
     let waiting = "import asyncio, threading\nwith (lock := threading.RLock()): asyncio.run(asyncio.to_thread(lock.acquire))";
     let log = shop.refused(&format!("run --rm app python -c {}", quote(waiting)));
     assert_contains(&log, "'python:RLock'");

@@ -120,6 +120,10 @@ def environ_of(exchange: Exchange) -> dict[str, Any]:
         text = value.decode("latin-1")
         environ[key] = environ[key] + ("; " if name == "cookie" else ",") + text if key in environ else text
 
+    # The node has appended the address of its peer. Behind another proxy, ProxyFix would take that for the client.
+    if "," in (forwarded := environ.get("HTTP_X_FORWARDED_FOR", "")):
+        environ["HTTP_X_FORWARDED_FOR"] = forwarded.rpartition(",")[0]
+
     # WSGI passes the bytes of the target as Latin-1 text.
     path, query = exchange.path.encode().decode("latin-1"), exchange.query.encode().decode("latin-1")
     host, port = exchange.server()

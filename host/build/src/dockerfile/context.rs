@@ -28,6 +28,8 @@ pub struct Context {
     pub tree: Tree,
     /// What Docker would copy too, by its path in the tree.
     pub left_out: BTreeSet<String>,
+    /// Otherwise, a provider has written the Dockerfile.
+    pub(super) has_dockerfile: bool,
     /// The reason for each of those paths, if the project has its own Dockerfile. Version control has none.
     pub(super) kinds: BTreeMap<String, Kind>,
     /// The text of each link, by its path in the tree.
@@ -46,6 +48,7 @@ impl Context {
         let mut private = Private::of(folder)?;
         (private.dockerignore).add(&folder.join(format!("{name}.dockerignore")))?;
         let mut context = Context::with(folder, private)?;
+        context.has_dockerfile = true;
 
         let is_env_file = |inner: &String| {
             let real = on_disk(folder, inner).canonicalize().ok();
@@ -94,6 +97,7 @@ impl Context {
         Ok(Context {
             tree: reader.tree,
             left_out: reader.left_out,
+            has_dockerfile: false,
             kinds: BTreeMap::new(),
             links: reader.links,
             private,

@@ -28,6 +28,13 @@ impl Evaluator<'_, '_> {
             variables.entry("HOME".to_owned()).or_insert(home);
         }
         let line = args.join(" ");
+        // `find` would meet no file, and succeed.
+        let searches_packages =
+            line.contains("find /usr/local/lib") || line.contains("site-packages");
+        if searches_packages && line.contains("find ") && line.contains("sed -i") {
+            self.refuse_patch("sed -i");
+        }
+
         let edits_nginx =
             stage.base == Base::Nginx && line.contains("sed ") && line.contains("/etc/nginx");
         let before = edits_nginx.then(|| stage.files.tree.clone());

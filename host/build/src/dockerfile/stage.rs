@@ -2,7 +2,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use minicloud_shell::{ALPINE_FILE, Process, path};
+use minicloud_shell::{ALPINE_FILE, DEBIAN_FILE, Process, path};
 
 use super::ruby::GEM_HOME;
 use crate::nginx;
@@ -184,6 +184,21 @@ impl Stage {
             nginx::add_files_of_image(image, &mut stage.files.tree);
         }
         stage
+    }
+
+    /// Gives the stage the `sh` of Debian, if its image has that.
+    pub fn with_own_shell(mut self) -> Stage {
+        let image = &self.image.0;
+        let is_debian = match self.base {
+            Base::Python | Base::Node | Base::Go | Base::Ruby => !image.contains("alpine"),
+            Base::System => image.contains("debian") || image.contains("ubuntu"),
+            Base::Nginx | Base::Other => false,
+        };
+        if is_debian {
+            let release = Entry::Memory(b"13\n".as_slice().into());
+            (self.files.tree.insert(DEBIAN_FILE, release)).expect("this is one small file");
+        }
+        self
     }
 
     pub fn inherited(&self) -> Stage {

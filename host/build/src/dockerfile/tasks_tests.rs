@@ -267,6 +267,16 @@ fn a_file_that_a_task_or_a_bundler_would_miss_is_an_obstacle() {
         ("RUN --mount=target=/app true", key, ""),
         ("COPY . .\nFROM node", key, ""),
         ("COPY . .\nFROM node\nCOPY --from=0 /app /a", key, " /a/tls"),
+        (
+            "COPY a.py /usr/lib/python3.12/site-packages/",
+            ("a.py", ""),
+            "'dockerfile:site-packages'",
+        ),
+        (
+            "RUN find /usr/local/lib -name a.py -exec sed -i 1d {} +",
+            ("a.py", ""),
+            "'dockerfile:site-packages'",
+        ),
         ("COPY venv /venv", ("venv/pyvenv.cfg", ""), "COPY venv"),
         (copy, ("venv/pyvenv.cfg", ""), ""),
         (copy, packages, "'dockerfile:node_modules'"),

@@ -6,6 +6,7 @@ mod queues;
 mod redis;
 mod report;
 mod switch;
+mod volumes;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -13,17 +14,14 @@ use std::path::Path;
 use minicloud_build::{Findings, Following, Plan};
 use minicloud_client::Client;
 use minicloud_compose::{
-    DOCKERFILE_LABEL, Flavour, KEYS, Loaded, MountSource, Place, Project, ProjectVolume, Service,
-    Source, health_of_image,
+    DOCKERFILE_LABEL, Flavour, KEYS, Loaded, Place, Project, Service, Source, health_of_image,
 };
 use tokio::task::spawn_blocking;
 
 use super::image;
 use crate::image::build::job;
 use images::Kind;
-
-/// Marks a volume without a name that an image has filled. `compose down` removes it, so that a new build fills a new one.
-pub const ANONYMOUS_LABEL: &str = "minicloud.anonymous";
+pub use volumes::{ANONYMOUS_LABEL, OF_IMAGE_LABEL};
 
 pub struct Survey<'a> {
     /// The names of the images that the cluster has. `None` without a cluster.
@@ -110,7 +108,12 @@ impl<'a> Survey<'a> {
                     if let Some(following) = plan.following() {
                         follow(loaded, service, &following, &keys.skip, findings);
                         if project.flavour == Flavour::Compose {
-                            mark_anonymous(loaded, service, &mut project.volumes);
+                            volumes::mark_anonymous(loaded, service, &mut project.volumes);
+                            for target in following.volumes {
+                                let added =
+                                    volumes::add_for_image(service, loaded, &project.name, target);
+                                project.volumes.extend(added);
+                            }
                         }
                     }
                     // The build of a site has judged the keys for nginx.
@@ -242,24 +245,6 @@ fn follow(
             Err(error) => findings.obstacle(format!(
                 "{error}; give the service a 'healthcheck' of its own, or 'healthcheck: {{disable: true}}'"
             )),
-        }
-    }
-}
-
-fn mark_anonymous(loaded: &Loaded, service: &Service, volumes: &mut [ProjectVolume]) {
-    let written = loaded.compose.services[&service.key].value.volumes.iter();
-    let unnamed = written.filter(|it| it.value.source.as_ref().is_none_or(String::is_empty));
-    let targets = Vec::from_iter(unnamed.filter_map(|it| it.value.target.as_ref()));
-
-    for mount in service
-        .mounts
-        .iter()
-        .filter(|it| targets.contains(&&it.target))
-    {
-        let is_mounted =
-            |it: &&mut ProjectVolume| mount.source == MountSource::Volume(it.name.clone());
-        if let Some(volume) = volumes.iter_mut().find(is_mounted) {
-            (volume.labels).insert(ANONYMOUS_LABEL.to_owned(), String::new());
         }
     }
 }

@@ -40,7 +40,11 @@ pub fn find(name: &str) -> Option<Utility> {
             false => read(shell, args, place),
         },
         "eval" => |shell, args, place| Some(shell.evaluate(&args.join(" "), "eval", place)),
-        "." | "source" => source,
+        "." => source,
+        "source" => |shell, args, place| match shell.is_dash() {
+            true => Some(Ok(shell.lack_in_dash("source"))),
+            false => source(shell, args, place),
+        },
         "trap" => trap,
         "wait" => wait,
         _ => return None,

@@ -35,6 +35,11 @@ pub fn find(name: &str) -> Option<Utility> {
 }
 
 fn plain_test(shell: &mut Shell<'_>, args: &[String]) -> Option<Ran> {
+    if args.iter().skip(1).rev().skip(1).any(|arg| arg == "==") && shell.is_dash() {
+        shell.complain("[: ==: unexpected operator");
+        return Some(Ok(2));
+    }
+
     let fields = Vec::from_iter(args.iter().map(|arg| Field::of(arg, true)));
     let code = evaluate(shell, &fields, Brackets::Single);
 

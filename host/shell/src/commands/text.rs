@@ -36,7 +36,10 @@ pub fn find(name: &str) -> Option<Utility> {
 
 /// The `sh` of Debian's images always replaces escapes, and Bash and BusyBox only with `-e`.
 fn echo(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
-    let is_option = |arg: &&String| matches!(arg.as_str(), "-n" | "-e" | "-E" | "-ne" | "-en");
+    let is_option = |arg: &&String| match arg.as_str() {
+        "-e" | "-E" | "-ne" | "-en" => !shell.is_dash(),
+        other => other == "-n",
+    };
     let (options, words) = args.split_at(args.iter().take_while(is_option).count());
     let (options, text) = (options.concat(), words.join(" "));
 
@@ -110,8 +113,15 @@ pub(super) fn input(shell: &mut Shell<'_>, utility: &str, names: &[&str]) -> Res
 }
 
 fn cat(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
-    let data = input(shell, "cat", &Options::parse(args, "")?.operands);
-    Some(data.map_or_else(Ok, |data| shell.print(data)))
+    let names = Options::parse(args, "")?.operands;
+    let (mut data, mut code) = (Vec::new(), 0);
+    for name in if names.is_empty() { &["-"] } else { &names[..] } {
+        match input(shell, "cat", &[name]) {
+            Ok(content) => data.extend(content),
+            Err(failure) => code = failure,
+        }
+    }
+    Some(shell.print(data).map(|written| written.max(code)))
 }
 
 fn grep(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {

@@ -42,6 +42,7 @@ impl Shell<'_> {
                 Ok(0)
             }
             Kind::Array(array) => self.assign_array(array),
+            Kind::Test(_) if self.is_dash() => Ok(self.lack_in_dash("[[")),
             Kind::Test(words) => commands::extended_test(self, words),
             Kind::Arithmetic(word) => Ok(u8::from(self.calculate(word)? == 0)),
             Kind::Simple(..) => unreachable!("`command` runs simple commands"),

@@ -64,10 +64,9 @@ pub fn compare_with(shell: &str, scripts: &[&str]) {
             .unwrap();
         std::fs::remove_dir_all(folder).unwrap();
 
-        let (code, fake) = run_in(
-            Fake::default(),
-            &[shell, "-c", script, "name", "one", "two words"],
-        );
+        let mut debian = Fake::default();
+        debian.write(DEBIAN_FILE, b"", Write::Replace).unwrap();
+        let (code, fake) = run_in(debian, &[shell, "-c", script, "name", "one", "two words"]);
         assert_eq!(fake.refusals, [""; 0], "{script}");
         assert_eq!(
             fake.output,

@@ -6,6 +6,8 @@ const SCRIPTS: &[&str] = &[
     r#"touch f; printf '[%s]' ${no:-"*"} ${no:-*} ${1+"$@"} ${no:-~/a} ${a:=x "y z"} ${no:-${no:-"p q"}}; b=${no:-1  "2"}; echo "$b""#,
     r#"export D=~/data E="~/e" F=a:~/f:~ G=a~/g; H=$D:~/h; f() { local I=~; echo $I; }; f; echo $D $E $F $G $H"#,
     "echo a; . ./missing; echo b",
+    "[ 1 == 1 ]; echo $?; [[ a ]]; echo $?; echo A=1 > e; source ./e; echo -e $? $A; [ == = == ]; echo $?",
+    "echo a > f; cat missing f; echo $?",
     "touch f; readlink f; echo $?; readlink absent || echo none",
     r#"echo 'a\nb' "[$RANDOM]""#,
     r#"X=a; echo `echo \$X` "`echo \"b  c\" \`echo d\``" `echo '\\x'`; B=1 C=2 printenv B no C; echo $?"#,

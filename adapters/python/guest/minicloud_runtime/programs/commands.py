@@ -1,5 +1,6 @@
 """Chooses the program for a command line."""
 
+import importlib
 import os
 import re
 import sys
@@ -23,6 +24,7 @@ def run(words: list[str]) -> None:
     name, arguments = os.path.basename(words[0]), words[1:]
     sys.argv[:] = sys.orig_argv[:] = words
     interpreter.check_variables()
+    customize()
 
     if re.fullmatch(r"python(3(\.\d+)?)?", name):
         run_python(interpreter.parse(arguments))
@@ -33,6 +35,13 @@ def run(words: list[str]) -> None:
     else:
         expect(name, arguments)
         installed.run_script(name)
+
+
+def customize() -> None:
+    """Python imports this module before any program."""
+    folders = os.environ.get("PYTHONPATH", "").split(":")
+    if any(folder and os.path.isfile(f"{folder}/sitecustomize.py") for folder in folders):
+        importlib.import_module("sitecustomize")
 
 
 def run_python(command: interpreter.Command) -> None:

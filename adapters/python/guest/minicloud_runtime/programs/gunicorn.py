@@ -5,7 +5,7 @@ import random
 from typing import Any
 
 from .. import keys, lifecycle, signals
-from . import access_log, gunicorn_logs, gunicorn_settings, installed, request_limits, serving, uvicorn
+from . import access_log, gunicorn_logs, gunicorn_settings, installed, proxies, request_limits, serving, uvicorn
 from .gunicorn_hooks import Hooks
 from .gunicorn_settings import TABLE
 
@@ -102,6 +102,7 @@ def requests_of(settings: dict[str, Any]) -> int:
 
 def wrapped(application: Any, settings: dict[str, Any]) -> Any:
     application = serving.mounted(application, os.environ.get("SCRIPT_NAME", ""))
+    application = proxies.trusting(application, settings)
     names = ("limit_request_line", "limit_request_fields", "limit_request_field_size")
     limits = request_limits.Limits(*(serving.number_of(name, settings.get(name, 0)) for name in names))
     application = request_limits.limited(application, limits)

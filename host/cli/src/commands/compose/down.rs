@@ -19,7 +19,7 @@ use crate::project::files::{self, Names, title};
 use crate::project::load::ProjectArgs;
 use crate::project::ownership::Owner;
 use crate::project::stack;
-use crate::project::survey::ANONYMOUS_LABEL;
+use crate::project::survey::{ANONYMOUS_LABEL, OF_IMAGE_LABEL};
 use crate::rollout::progress;
 use crate::runtime::block_on;
 use crate::terminal::output::warn;
@@ -109,6 +109,11 @@ impl Down {
             }
             return Ok(removed);
         }
+
+        let is_declared = |name: &String, labels: &Labels| {
+            labels.contains_key(OF_IMAGE_LABEL) && removed == Removed::AllServices
+                || owner.declared.iter().all(|it| it.volumes.contains(name))
+        };
         for volume in client.volumes().await? {
             let name = &volume.name;
             if !is_own(&volume.labels) {
@@ -117,7 +122,7 @@ impl Down {
 
             if external.contains(&format!("volume/{name}")) || is_external(&volume.labels) {
                 eprintln!("Volume {name}  kept, because it is external");
-            } else if owner.declared.iter().any(|it| !it.volumes.contains(name)) {
+            } else if !is_declared(name, &volume.labels) {
                 eprintln!("Volume {name}  kept, because it is not in the file");
             } else {
                 self.remove_volume(client, name).await?;
@@ -126,11 +131,10 @@ impl Down {
 
         if self.purge {
             for volume in client.deleted_volumes().await? {
-                let is_declared = owner
-                    .declared
-                    .iter()
-                    .all(|it| it.volumes.contains(&volume.name));
-                if is_own(&volume.labels) && is_declared && !is_external(&volume.labels) {
+                if is_own(&volume.labels)
+                    && is_declared(&volume.name, &volume.labels)
+                    && !is_external(&volume.labels)
+                {
                     self.remove_volume(client, &volume.id.to_string()).await?;
                 }
             }

@@ -8,8 +8,8 @@ use std::io::{self, IsTerminal};
 use anyhow::{Context, ensure};
 use clap::Args;
 use minicloud_client::Client;
-use minicloud_client::types::CreateService;
-use minicloud_compose::{Flavour, Loaded, Mode, Project, Service, Wanted};
+use minicloud_client::types::{CreateService, RemoveVolume};
+use minicloud_compose::{Flavour, Loaded, Mode, MountSource, Project, Service, Wanted};
 use minicloud_core::limits::NAME_CHARS_MAX;
 use minicloud_core::spec::{Labels, RestartCondition};
 use minicloud_core::task::TaskState;
@@ -25,10 +25,11 @@ use crate::project::files::Names;
 use crate::project::image::{self, BuildWhen, Resolved};
 use crate::project::load::{LongProjectArgs, ProjectArgs};
 use crate::project::ownership::Owner;
+use crate::project::survey::{ANONYMOUS_LABEL, OF_IMAGE_LABEL};
 use crate::project::{declare, directories, stack, wait};
 use crate::runtime::block_on;
 use crate::terminal::interrupt::Signals;
-use crate::terminal::output::Escaping;
+use crate::terminal::output::{Escaping, warn};
 
 /// It tells the programs of a task that a person answers their prompts.
 const TERMINAL_VARIABLE: &str = "MINICLOUD_TERMINAL";
@@ -141,10 +142,11 @@ impl Run {
             let (_, names) = declare::dependencies(client, &project).await?;
             start_dependencies(&node, client, &loaded, &project, service).await?;
 
-            let request = self
-                .task
-                .request(&loaded, service, &image, &names, entrypoint);
-            self.task.run(client, request).await
+            let job = with_own_volumes(service, &project);
+            let request = self.task.request(&loaded, &job, &image, &names, entrypoint);
+            let result = self.task.run(client, request).await;
+            remove_own_volumes(client, &job).await;
+            result
         })
     }
 
@@ -258,7 +260,6 @@ impl Task {
         entrypoint: Option<Vec<String>>,
     ) -> CreateService {
         let mut job = service.clone();
-        job.name = job_name(&service.name);
         (job.mode, job.restart.condition) = (
             Mode::ReplicatedJob { completions: 1 },
             RestartCondition::None,
@@ -332,6 +333,41 @@ impl Task {
             afterwards: Afterwards::Remove,
         };
         one_off.run(client, request, Signals::listen()?).await
+    }
+}
+
+/// Returns the service under a new name. As in Docker, it shares no volume without a name with the original.
+fn with_own_volumes(service: &Service, project: &Project) -> Service {
+    let mut job = service.clone();
+    job.name = job_name(&service.name);
+
+    let is_anonymous = |name: &str| {
+        let named = project.volumes.iter().filter(|it| it.name == name);
+        let mut labels = named.flat_map(|it| it.labels.keys());
+        labels.any(|it| it == ANONYMOUS_LABEL || it == OF_IMAGE_LABEL)
+    };
+    for (number, mount) in job.mounts.iter_mut().enumerate() {
+        if let MountSource::Volume(name) = &mut mount.source
+            && is_anonymous(name)
+        {
+            *name = format!("{}-{number}", job.name);
+        }
+    }
+    job
+}
+
+/// The volumes for `VOLUME` are named after the job too.
+async fn remove_own_volumes(client: &Client, job: &Service) {
+    let mut request = RemoveVolume::default();
+    request.purge = true;
+
+    let prefix = format!("{}-", job.name);
+    for volume in client.volumes().await.unwrap_or_default() {
+        if volume.name.starts_with(&prefix)
+            && let Err(error) = client.remove_volume_with(&volume.name, &request).await
+        {
+            warn(&[format!("cannot remove the volume {}: {error}", volume.name)]);
+        }
     }
 }
 

@@ -5,8 +5,7 @@ use std::path::Path;
 
 use minicloud_build::Findings;
 use minicloud_compose::{
-    Flavour, Loaded, MountSource, ProgramKeys, ProjectVolume, Service, Source, VolumeMount,
-    split_words,
+    Flavour, Loaded, MountSource, ProgramKeys, ProjectVolume, Service, Source, split_words,
 };
 use minicloud_keys::{SKIP_VARIABLE, Table};
 use minicloud_node_base::text_file;
@@ -76,38 +75,16 @@ pub fn keep_data(
     project: &str,
     flavour: Flavour,
 ) -> Option<ProjectVolume> {
-    let temporary = service.change(loaded).settings.tmpfs_add;
-    let mut targets = service
-        .mounts
-        .iter()
-        .map(|mount| &mount.target)
-        .chain(temporary.keys());
-    let has_data = targets.any(|target| target.trim_end_matches('/') == DATA);
     let saves_nothing = service.args.windows(2).any(|pair| pair == ["--save", ""])
         && !service
             .args
             .windows(2)
             .any(|pair| pair == ["--appendonly", "yes"]);
-    if flavour == Flavour::Stack || has_data || saves_nothing || service.replicas() != Some(1) {
+    if flavour == Flavour::Stack || saves_nothing || service.replicas() != Some(1) {
         return None;
     }
 
-    let name = format!("{}-data", service.name);
-    service.mounts.push(VolumeMount {
-        source: MountSource::Volume(name.clone()),
-        target: DATA.to_owned(),
-        read_only: false,
-        size_bytes: None,
-        subpath: None,
-        at: service.at.clone(),
-    });
-    Some(ProjectVolume {
-        key: name.clone(),
-        name,
-        external: false,
-        labels: flavour.labels(project, None),
-        at: service.at.clone(),
-    })
+    super::volumes::add_for_image(service, loaded, project, DATA)
 }
 
 impl Replacement<'_> {

@@ -456,6 +456,27 @@ fn several_failed_checks_in_a_row_remove_a_task_from_the_routes_and_stop_it() {
 }
 
 #[test]
+fn an_unhealthy_task_that_nothing_would_replace_can_recover() {
+    let mut machine = healthy();
+    let mut assigned = AssignedTask::clone(machine.assigned().unwrap());
+    let restart = &mut Arc::make_mut(&mut assigned.template).restart;
+    restart.condition = minicloud_core::spec::RestartCondition::None;
+    feed(&mut machine, Event::Assigned(Arc::new(assigned)));
+
+    feed(&mut machine, failed_check());
+    feed(&mut machine, failed_check());
+    assert_eq!(
+        feed(&mut machine, failed_check()),
+        "running unhealthy (health check failed 3 times: status 500), Probe in 1000ms"
+    );
+    assert_eq!(feed(&mut machine, failed_check()), "Probe in 1000ms");
+    assert_eq!(
+        feed(&mut machine, Event::Probed(Ok(()))),
+        "running healthy, Probe in 1000ms"
+    );
+}
+
+#[test]
 fn failed_checks_do_not_count_during_the_start_period() {
     let mut machine = not_healthy_yet(5_000);
     feed(&mut machine, Event::Probed(Ok(())));

@@ -1,7 +1,7 @@
 //! How the state machine of a task evaluates health checks.
 use std::time::Duration;
 
-use minicloud_core::spec::HealthCheck;
+use minicloud_core::spec::{HealthCheck, RestartCondition};
 use minicloud_core::task::{Health, TaskState};
 use minicloud_core::time::Timestamp;
 
@@ -11,6 +11,11 @@ use crate::limits::HEALTH_START_INTERVAL_MAX;
 impl Machine {
     pub(super) fn health(&self) -> Option<&HealthCheck> {
         self.assigned.as_ref()?.template.health.as_ref()
+    }
+
+    fn is_restarted(&self) -> bool {
+        let assigned = self.assigned.as_ref();
+        assigned.is_some_and(|it| it.template.restart.condition != RestartCondition::None)
     }
 
     /// Evaluates a health check.
@@ -30,7 +35,7 @@ impl Machine {
         let interval = Duration::from_millis(check.interval_ms);
         let starting = self.observed == TaskState::Starting;
         match answer {
-            Ok(()) if starting => {
+            Ok(()) if starting || self.failed_checks >= check.retries => {
                 self.failed_checks = 0;
                 self.report_health(
                     TaskState::Running,
@@ -102,6 +107,14 @@ impl Machine {
         }
 
         let why = format!("health check failed {} times: {why}", self.failed_checks);
+        // No other task would take its place, so it may recover, as a container of Compose can.
+        if !self.is_restarted() {
+            if self.failed_checks == check.retries {
+                self.report_health(TaskState::Running, Health::Unhealthy, why, now, actions);
+            }
+            return actions.push(Action::Probe(Duration::from_millis(check.interval_ms)));
+        }
+
         self.unhealthy = Some(why.clone());
         self.report_health(TaskState::Running, Health::Unhealthy, why, now, actions);
         self.busy = Busy::Leaving;
