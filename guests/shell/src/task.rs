@@ -43,6 +43,9 @@ impl System for Task {
     }
 
     fn read(&self, path: &str) -> io::Result<Vec<u8>> {
+        if path == "/proc/sys/kernel/random/uuid" {
+            return random_uuid();
+        }
         if !ENDLESS_FILES.contains(&path) {
             return fs::read(path);
         }
@@ -59,14 +62,26 @@ impl System for Task {
     }
 
     fn write(&mut self, path: &str, data: &[u8], mode: Write) -> io::Result<()> {
-        match mode {
+        let written = match mode {
             Write::Replace => fs::write(path, data),
-            Write::Append => OpenOptions::new()
-                .create(true)
-                .append(true)
-                .open(path)?
-                .write_all(data),
+            Write::Append => {
+                let file = OpenOptions::new().create(true).append(true).open(path);
+                file.and_then(|mut file| file.write_all(data))
+            }
+        };
+
+        // In Docker, this file would be a part of the image. Without `set -e`, the program would run with the old values.
+        let name = minicloud_shell::path::file_name(path);
+        let is_read_only =
+            matches!(&written, Err(it) if it.kind() == io::ErrorKind::ReadOnlyFilesystem);
+        if is_read_only && (name.starts_with(".env") || name.ends_with(".env")) {
+            let problem = format!(
+                "{path} is a secret, which a script cannot change: export the variables instead"
+            );
+            self.refuse(Refusal::Script(problem));
+            std::process::exit(1);
         }
+        written
     }
 
     fn create_folder(&mut self, path: &str) -> io::Result<()> {
@@ -225,4 +240,18 @@ impl System for Task {
     fn enter_last_loop(&mut self) {
         lifecycle::ready();
     }
+}
+
+/// A UUID of version 4, as Linux prints it. Scripts make keys of it.
+fn random_uuid() -> io::Result<Vec<u8>> {
+    let mut bytes = [0; 16];
+    File::open("/dev/urandom")?.read_exact(&mut bytes)?;
+    bytes[6] = bytes[6] & 0x0f | 0x40;
+    bytes[8] = bytes[8] & 0x3f | 0x80;
+
+    let mut text = format!("{:032x}\n", u128::from_be_bytes(bytes));
+    for position in [20, 16, 12, 8] {
+        text.insert(position, '-');
+    }
+    Ok(text.into_bytes())
 }

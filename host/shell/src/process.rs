@@ -81,13 +81,9 @@ impl Process {
     ) -> Result<(), String> {
         let needs_name =
             self.package.is_some() || self.has_program("node") || self.has_program("ruby");
-        if !needs_name || env.get("TZ").is_some_and(|it| !it.ends_with(ZONE_FILE)) {
-            return Ok(());
-        }
-
-        // The last line of such a file is its rule. See RFC 9636.
-        let zone = system.read(ZONE_FILE).unwrap_or_default();
-        if !zone.starts_with(b"TZif") || zone.ends_with(b"\nUTC0\n") || zone.ends_with(b"\nGMT0\n")
+        if !needs_name
+            || env.get("TZ").is_some_and(|it| !it.ends_with(ZONE_FILE))
+            || !has_zone_file(system)
         {
             return Ok(());
         }
@@ -156,4 +152,10 @@ impl Process {
         }
         process
     }
+}
+
+/// Whether /etc/localtime has another zone than UTC. The last line of such a file is its rule: see RFC 9636.
+pub(crate) fn has_zone_file(system: &dyn System) -> bool {
+    let zone = system.read(ZONE_FILE).unwrap_or_default();
+    zone.starts_with(b"TZif") && !zone.ends_with(b"\nUTC0\n") && !zone.ends_with(b"\nGMT0\n")
 }

@@ -46,6 +46,14 @@ fn a_service_has_the_home_the_env_file_and_the_health_check_of_its_dockerfile() 
     assert_eq!(node.http(8000, "/env").unwrap().1, "KEY=another-key\n");
     assert_eq!(node.http(8000, "/order").unwrap().1, "xx");
 
+    let key = shop.ok("compose exec web cat /proc/sys/kernel/random/uuid");
+    assert_eq!((key.len(), &key[13..15]), (37, "-4"), "{key}");
+    let missing = shop.refused("compose exec web node --env-file=missing.env server.js");
+    assert_contains(&missing, "missing.env");
+
+    let editing = shop.refused("compose exec web sh -c 'sed -i s/KEY/A/ .env; true'");
+    assert_contains(&editing, "a script cannot change");
+
     // The volume for `VOLUME` belongs to the service, and to its project.
     shop.ok("compose exec web touch /cache/of-service");
     assert_eq!(shop.ok("compose run --rm web ls /cache"), "");

@@ -41,6 +41,9 @@ fn scripts_print_what_node_prints() {
         );
         assert_eq!(code, Some(0), "{script}");
     }
+
+    let thai = "run --rm app node -e 'new Date().toLocaleDateString(\"th-TH\")'";
+    assert_contains(&shop.refused(thai), "lacks the calendar");
 }
 
 #[test]

@@ -145,12 +145,14 @@ fn check_lists_the_obstacles_of_all_services_without_a_node() {
            web: {build: ., env_file: missing.env}
            db: {image: 'mysql:9', healthcheck: {test: mysqlcheck}}
            proxy: {image: nginx, volumes: ['./site.conf:/etc/nginx/conf.d/default.conf']}
+           site: {image: nginx, volumes: ['.:/usr/share/nginx/html']}
            cache: {image: valkey/valkey}",
     );
 
     let text = cluster.nodes[0].refused(&format!("{compose} check"));
     for part in [
-        "5 obstacles",
+        "6 obstacles",
+        "site: {image: static, volumes: !override",
         "missing.env not found",
         "Dockerfile:1: the programs of php:8 cannot run",
         "unsupported health check",

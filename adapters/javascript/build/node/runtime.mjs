@@ -225,6 +225,13 @@ function linkScripts(own) {
         contents: readFileSync(path, "utf8").replace(/^ +birthtime\w*;$/gm, ""),
       }));
 
+      // The library writes a string without a position to the start of its file, and ignores flags that are numbers.
+      build.onLoad({ filter: /jco-std.*\/fs\/core\.js$/ }, ({ path }) => ({
+        contents: readFileSync(path, "utf8")
+          .replace(/(?<=write(Sync)?\((descriptor, )?value, offsetOr\w+) = 0/g, "")
+          .replaceAll('typeof options.flag === "string" ? options.flag : undefined', "options.flag ?? undefined"),
+      }));
+
       // A large table is much smaller as a text than as bytecode.
       build.onLoad({ filter: /\.json$/ }, ({ path }) => ({
         contents: `module.exports = JSON.parse(${JSON.stringify(readFileSync(path, "utf8"))});`,

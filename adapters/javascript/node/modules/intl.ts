@@ -25,6 +25,8 @@ const PARTS_OF_METHOD: Record<string, (typeof DATE)[]> = {
   toLocaleDateString: [DATE],
   toLocaleTimeString: [TIME],
 };
+/** The default calendar of these languages is Buddhist or Persian. */
+const OWN_CALENDAR = /^(th|fa|ps)\b/;
 const FORMATTERS_MAX = 64;
 
 const formatters = new Map<string, object>();
@@ -78,6 +80,7 @@ function load(name: string): unknown {
     const options = isLocal ? Object.create(own ?? null, { timeZone: { value: zone.name } }) : own;
 
     if (name === "DateTimeFormat" && options.timeZone !== "UTC") evaluate("zones.js");
+    if (name === "DateTimeFormat") checkCalendar(`${locales[0]}`, options.calendar);
     prepare(name, [...locales, firstLocale(undefined, process.env)]);
     return Reflect.construct(target, [locales, options], actual);
   };
@@ -86,6 +89,14 @@ function load(name: string): unknown {
   type.supportedLocalesOf = (locales: unknown): string[] =>
     Intl.getCanonicalLocales(locales).filter((tag: string) => isInImage(knownNames(tag).at(-1)));
   return new Proxy(type, { construct, apply: (target, _, values) => construct(target, values) });
+}
+
+/** FormatJS would print a Gregorian date for any calendar. */
+function checkCalendar(locale: string, chosen: string | undefined): void {
+  const calendar = chosen ?? /-u(?:-\w+)*?-ca-(\w+)/.exec(locale)?.[1];
+  if (calendar ? !["gregory", "iso8601"].includes(calendar) : OWN_CALENDAR.test(locale)) {
+    throw new RangeError(`a task lacks the calendar of '${calendar ?? locale}': set the option calendar to "gregory"`);
+  }
 }
 
 /** Loads the first locale that exists. */

@@ -24,6 +24,9 @@ const BUNDLED_PREFIXES: [(&str, &str); 8] = [
     ("VUE_APP_", "@vue/cli"),
 ];
 
+/// Their files of settings can pass any other variable on.
+const BUNDLERS: [&str; 6] = ["astro", "next", "nuxt", "svelte", "vite", "webpack"];
+
 /// Why a file of the project is left out.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
@@ -170,14 +173,28 @@ fn bundled_names(file: &str, tree: &Tree) -> Vec<String> {
         }
     }
 
+    let mut settings = String::new();
+    for name in tree.names(path::parent(file)) {
+        let tool = name.split_once(".config.").map_or("", |it| it.0);
+        if BUNDLERS.contains(&tool) {
+            settings += &beside(&name);
+        }
+    }
+    let is_bundled = |name: &str| {
+        prefixes.iter().any(|it| name.starts_with(it)) || settings.contains(&format!("env.{name}"))
+    };
+
     let content = Entry::Disk(real.clone()).content().unwrap_or_default();
     let mut names = names_in(&text_of(&content));
-    names.retain(|name| prefixes.iter().any(|it| name.starts_with(it)) && !replaced.contains(name));
+    names.retain(|name| is_bundled(name) && !replaced.contains(name));
     names
 }
 
 fn names_in(env_file: &str) -> Vec<String> {
-    let assignments = env_file.lines().filter_map(|line| line.split_once('='));
+    let lines = env_file
+        .lines()
+        .filter(|line| !line.trim_start().starts_with('#'));
+    let assignments = lines.filter_map(|line| line.split_once('='));
     let names = assignments.map(|(left, _)| left.trim().trim_start_matches("export ").trim());
     names.map(str::to_owned).collect()
 }

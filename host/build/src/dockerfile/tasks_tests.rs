@@ -264,6 +264,11 @@ fn a_file_that_a_task_or_a_bundler_would_miss_is_an_obstacle() {
         ("COPY . .\nRUN rm -rf node_modules", packages, ""),
         ("FROM python\nCOPY . .", packages, ""),
         (build, (".env", "PUBLIC_KEY=1"), ""),
+        (
+            "COPY . .\nRUN echo env.SITE > vite.config.js && npm run build",
+            (".env", "SITE=1"),
+            "so set SITE with",
+        ),
         ("RUN --mount=target=/app true", key, ""),
         ("COPY . .\nFROM node", key, ""),
         ("COPY . .\nFROM node\nCOPY --from=0 /app /a", key, " /a/tls"),

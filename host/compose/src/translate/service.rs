@@ -9,11 +9,11 @@ use super::deploy::{constraints, mode, resources, update};
 use super::egress::has_no_network;
 use super::ports::ports;
 use super::{Context, DEFAULT_NETWORK, check_name, source, undefined};
-use crate::dotenv;
 use crate::health::health;
 use crate::model::{At, EndpointValue, FileModel, FileMountModel, FormatValue, ServiceModel};
 use crate::place::{Error, Place, Result};
 use crate::project::{FileMount, NetworkRef, Service};
+use crate::{Flavour, dotenv};
 
 impl Context<'_> {
     /// Translates the service `key`. `scale` is the number of tasks that the user sets.
@@ -177,6 +177,13 @@ impl Context<'_> {
             check_name(&name.to_lowercase(), "alias", at)?;
             own_names.insert(name.to_lowercase());
         }
+        if let Some(At { value: name, at }) = &model.hostname
+            && self.flavour == Flavour::Compose
+            && check_name(&name.to_lowercase(), "alias", at).is_ok()
+        {
+            own_names.insert(name.to_lowercase());
+        }
+
         let Some(networks) = &model.networks else {
             return Ok(vec![NetworkRef {
                 network: self.network_name(key, DEFAULT_NETWORK, at)?,

@@ -6,6 +6,7 @@ use crate::Refusal;
 use crate::escapes::{Escapes, unescaped_bytes};
 use crate::limits::PIPE_BYTES_MAX;
 use crate::posix::{self, Syntax};
+use crate::process::has_zone_file;
 use crate::run::{Place, Ran, Shell};
 
 pub fn find(name: &str) -> Option<Utility> {
@@ -211,7 +212,13 @@ pub fn is_utc(zone: &str) -> bool {
 /// It knows only UTC.
 fn date(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
     let options = Options::parse(args, "u")?;
-    let zone = shell.state.env().remove("TZ").unwrap_or_default();
+    let of_file = || has_zone_file(shell.system).then(|| "that of /etc/localtime".to_owned());
+    let zone = shell
+        .state
+        .env()
+        .remove("TZ")
+        .or_else(of_file)
+        .unwrap_or_default();
     if !is_utc(&zone) && !options.has("u") && options.operands != ["+%s"] {
         let problem = format!("the shell's 'date' does not support TZ={zone:.60}: use 'date -u'");
         return Some(shell.refuse(Refusal::Script(problem)));

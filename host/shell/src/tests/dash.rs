@@ -59,3 +59,10 @@ fn a_loop_stops_if_nobody_knows_what_its_program_has_read() {
     let (code, fake) = run(&script(""));
     assert_eq!((code, fake.refusals.len()), (127, 1));
 }
+
+#[test]
+fn date_refuses_a_zone_from_a_file() {
+    let script = r"mkdir -p /etc; printf 'TZif\nJST-9\n' > /etc/localtime; date -u && date";
+    let (code, fake) = run(script);
+    assert_eq!((code, fake.output.lines().count()), (127, 1));
+}

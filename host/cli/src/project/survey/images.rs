@@ -97,6 +97,12 @@ pub fn examine(
             external(6379)
         ));
         return Kind::Redis;
+    } else if name == "nginx" && has_only_site(service) {
+        let volumes = "volumes: !override [\"./SITE:/app:ro\"]";
+        findings.obstacle(format!(
+            "the container image {image} cannot run; the image static serves the folder at /app, so {}",
+            edit(format!("{key}: {{image: static, {volumes}}}"))
+        ));
     } else if PROXIES.contains(&name) {
         findings.obstacle(format!(
             "{image} cannot run: {}. To remove the service, {}",
@@ -133,6 +139,11 @@ fn edit(loaded: &Loaded, services: &str) -> String {
             files.last().map_or(OVERRIDE, String::as_str)
         ),
     }
+}
+
+/// Whether nginx would serve a mounted site with its default settings.
+fn has_only_site(service: &Service) -> bool {
+    matches!(&service.mounts[..], [only] if only.target.trim_end_matches('/') == "/usr/share/nginx/html")
 }
 
 fn advice_for_proxy(service: &Service, name: &str) -> String {

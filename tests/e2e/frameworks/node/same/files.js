@@ -50,6 +50,17 @@ attempt(() => [fs.statSync("c/moved").mtimeMs, fs.readFileSync("c/moved", "utf8"
   for await (const line of readline.createInterface({ input: fs.createReadStream("copy") })) count += line.length;
   console.log(count, (await fs.promises.stat("copy")).size);
 
+  const fd = fs.openSync("rows", "w");
+  for (const row of ["head\n", "one\n"]) fs.writeSync(fd, row);
+  await new Promise((done) => fs.write(fd, "two\n", done));
+  fs.writeFileSync("rows", "three\n", { flag: fs.constants.O_WRONLY | fs.constants.O_APPEND });
+  const handle = await fs.promises.open("more", "w");
+  for (const row of ["head\n", Buffer.from("one\n"), "two\n"]) await handle.write(row);
+  await handle.writeFile("three\n");
+  await handle.write("H", 0);
+  await handle.close();
+  console.log(fs.readFileSync("rows", "utf8"), fs.readFileSync("more", "utf8"));
+
   await fs.promises.rm(top, { recursive: true });
   console.log(fs.existsSync(top));
 })();
