@@ -4,7 +4,7 @@ type Inspect = (value: unknown, options?: object) => string;
 
 /** A terminal gives two columns to these characters, and none to marks. */
 const WIDE = /[\u1100-\u115f\u2e80-\ua4cf\uac00-\ud7a3\uf900-\ufaff\uff01-\uff60\u{1f300}-\u{1faff}]/gu;
-const MARKS = /[\u0300-\u036f\u200b-\u200f\ufe00-\ufe0f]/gu;
+const MARKS = /[\u0300-\u036f]|[\u200b-\u200f]|[\ufe00-\ufe0f]/gu;
 /** A cell names an object with more keys only by its class. */
 const CELL_KEYS_MAX = 2;
 const CELL_ITEMS_MAX = 3;
