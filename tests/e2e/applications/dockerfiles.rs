@@ -49,7 +49,7 @@ fn a_service_has_the_home_the_env_file_and_the_health_check_of_its_dockerfile() 
     let key = shop.ok("compose exec web cat /proc/sys/kernel/random/uuid");
     assert_eq!((key.len(), &key[13..15]), (37, "-4"), "{key}");
     let missing = shop.refused("compose exec web node --env-file=missing.env server.js");
-    assert_contains(&missing, "missing.env");
+    assert_contains(&missing, "ENOENT");
 
     let editing = shop.refused("compose exec web sh -c 'sed -i s/KEY/A/ .env; true'");
     assert_contains(&editing, "a script cannot change");
