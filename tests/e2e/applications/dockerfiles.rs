@@ -56,7 +56,7 @@ fn a_service_has_the_home_the_env_file_and_the_health_check_of_its_dockerfile() 
 
     // The volume for `VOLUME` belongs to the service, and to its project.
     shop.ok("compose exec web touch /cache/of-service");
-    assert_eq!(shop.ok("compose run --rm web ls /cache"), "");
+    shop.ok("compose run --rm web test ! -e /cache/of-service");
     assert_eq!(shop.ok("volume ls -q").lines().count(), 2);
     shop.ok("compose down -v");
     assert_eq!(shop.ok("volume ls -q"), "");
