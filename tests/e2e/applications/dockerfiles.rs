@@ -57,7 +57,8 @@ fn a_service_has_the_home_the_env_file_and_the_health_check_of_its_dockerfile() 
     // The volume for `VOLUME` belongs to the service, and to its project.
     shop.ok("compose exec web touch /cache/of-service");
     shop.ok("compose run --rm web test ! -e /cache/of-service");
-    assert_eq!(shop.ok("volume ls -q").lines().count(), 2);
+    let count = || shop.ok("volume ls -q").matches("shop_").count();
+    assert_eq!(count(), 2);
     shop.ok("compose down -v");
-    assert_eq!(shop.ok("volume ls -q"), "");
+    assert_eq!(count(), 0);
 }
