@@ -46,6 +46,7 @@ pub async fn old_logs_in_volume(
         let Ok(status) = fs::symlink_metadata(&path) else {
             continue;
         };
+
         if status.is_dir() {
             let entries = fs::read_dir(&path).into_iter().flatten().flatten();
             remaining.extend(entries.map(|it| (it.path(), name.join(it.file_name()))));
@@ -53,6 +54,7 @@ pub async fn old_logs_in_volume(
             if has_content_in(client, volume, &name).await? {
                 check_unused(client, volume, &name).await?;
             }
+
             for (own, log) in logs_of(&path).zip(logs_of(&name)) {
                 if !has_content(&own) && has_content_in(client, volume, &log).await? {
                     old.push(log);
