@@ -14,10 +14,12 @@ mod programs;
 pub mod ruby;
 mod run;
 mod stage;
+pub mod step_variables;
 #[cfg(test)]
 mod tasks_tests;
 #[cfg(test)]
 mod tests;
+mod tool_settings;
 pub mod tools;
 mod users;
 

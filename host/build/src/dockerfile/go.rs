@@ -13,7 +13,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use minicloud_shell::{Outcome, Program, Refusal, path};
 
 use super::Evaluator;
-use super::programs::OWN_SETTINGS;
 use super::tools::Place;
 use crate::programs::sandbox::Files;
 use crate::programs::tree::{Entry, Tree};
@@ -71,7 +70,7 @@ impl Evaluator<'_, '_> {
             _ if program.args[0] != "go" => self.refuse_to_run(&program.args[1..], files),
             Some(Command::Nothing) => {}
             Some(Command::Check(name)) => self.recipe.findings.list(CHECKS, name),
-            Some(Command::Settings) => self.recipe.findings.list(OWN_SETTINGS, "go"),
+            Some(Command::Settings(obstacles)) => obstacles.iter().for_each(|it| self.refuse(it)),
             Some(Command::Print(text)) => output = text,
             Some(Command::Init(name)) => {
                 packages::add_module(&mut files.tree, &program.folder, name, packages::OLDEST);

@@ -5,16 +5,13 @@ use super::archive::{self, Extraction};
 use super::instructions::NO_EFFECT;
 use super::left_out::LEFT_OUT;
 use super::tools::{self, Install, Use};
-use super::{Evaluator, go, node_tools, pip_config, ruby, users};
+use super::{Evaluator, go, node_tools, pip_config, ruby, step_variables, tool_settings, users};
 use crate::findings::SKIP;
 use crate::programs::sandbox::{Files, Programs};
 use crate::programs::tree::Entry;
 
 pub(super) const ZONE_FILE: &str = "/etc/localtime";
 pub(super) const ZONE_ADVICE: &str = "choose the time zone with 'ENV TZ=NAME' before this line";
-
-pub(super) const OWN_SETTINGS: &str =
-    "'config' is skipped, so these tools use the settings of this machine";
 
 /// The programs of one `RUN`.
 pub(super) struct Tools<'e, 'a, 'r> {
@@ -57,8 +54,8 @@ impl Programs for Tools<'_, '_, '_> {
                 }
                 Vec::new()
             }
-            Some(Use::Settings) => {
-                evaluator.recipe.findings.list(OWN_SETTINGS, &name);
+            Some(Use::Settings(obstacles)) => {
+                obstacles.iter().for_each(|it| evaluator.refuse(it));
                 Vec::new()
             }
             Some(Use::PipSettings) if pip_config::apply(&program, &mut files.tree) => Vec::new(),
@@ -166,6 +163,15 @@ impl Tools<'_, '_, '_> {
                 "{tool} runs on this machine, where '{key:.40}' in {file} would act outside of the build"
             ));
             return Outcome::default();
+        }
+
+        for (name, value) in &program.env {
+            if place == tools::Place::Machine
+                && step_variables::is_harmful(name, value)
+                && let Some(obstacle) = tool_settings::of_dropped_variable(&program.args[0], name)
+            {
+                self.evaluator.refuse(&obstacle);
+            }
         }
 
         if place == tools::Place::Machine && self.evaluator.runner.is_none() {

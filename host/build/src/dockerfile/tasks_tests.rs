@@ -31,7 +31,7 @@ fn planned(text: &str, options: &Options) -> Plan {
     plan(folder.path(), options).unwrap()
 }
 
-fn obstacles(text: &str, options: &Options) -> String {
+pub(super) fn obstacles(text: &str, options: &Options) -> String {
     planned(text, options).findings.obstacles.join("\n")
 }
 

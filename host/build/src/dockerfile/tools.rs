@@ -2,9 +2,11 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use minicloud_keys::Obstacle;
 use minicloud_shell::{Outcome, Program, path};
 
 use super::node_tools::{installs_only_tools, is_inside_project};
+use super::tool_settings;
 use crate::programs::tree::{Entry, Tree};
 
 /// These manage system packages, users and locales, or change programs for Linux.
@@ -42,8 +44,8 @@ const INSTALLER_VARIABLES: [&str; 7] = [
 pub enum Use {
     /// It concerns the system of a container.
     System,
-    /// It would change the settings of a tool, which are those of this machine.
-    Settings,
+    /// It would change the settings of a tool, which are those of this machine. It has no effect but these obstacles.
+    Settings(Vec<Obstacle>),
     /// `pip config`
     PipSettings,
     /// It has no effect on an image, except that it creates these folders.
@@ -175,12 +177,6 @@ pub fn classify(args: &[String]) -> Use {
 
     match &words[..] {
         [name, ..] if has(SYSTEM, name) => Use::System,
-        // Without its registry, a private package would come from a stranger.
-        ["npm" | "pnpm" | "yarn", "config", "set", key, ..]
-            if key.to_lowercase().contains("registry") =>
-        {
-            Use::Unknown
-        }
         [_, "--version" | "-V" | "-v"] | ["corepack", ..] => Use::Nothing(Vec::new()),
         [
             "python",
@@ -224,10 +220,14 @@ pub fn classify(args: &[String]) -> Use {
         ]
         | ["uv", "cache" | "lock", ..]
         | ["uv", "python", "install", ..]
-        | ["poetry", "cache" | "check" | "config" | "lock", ..]
+        | ["poetry", "cache" | "check" | "lock", ..]
         | ["npm" | "pnpm" | "yarn", "cache", ..] => Use::Nothing(Vec::new()),
         ["pip", "config", ..] => Use::PipSettings,
-        ["npm" | "pnpm" | "yarn", "config", ..] => Use::Settings,
+        [
+            tool @ ("npm" | "pnpm" | "yarn" | "poetry"),
+            "config",
+            rest @ ..,
+        ] => tool_settings::of_command(tool, rest).map_or(Use::Unknown, Use::Settings),
         ["npm", "install" | "i", rest @ ..] if installs_only_tools(rest) => {
             Use::Nothing(Vec::new())
         }

@@ -17,10 +17,11 @@ use minicloud_shell::{Process, path};
 use serde::Deserialize;
 
 use super::Tools;
-use super::dockerfile::steps::{Inheritance, Steps};
+use super::dockerfile::steps::Steps;
 use super::javascript::ADAPTER;
 use crate::adapter::{REPORT, read_report};
 use crate::cache::Work;
+use crate::dockerfile::step_variables::Inheritance;
 use crate::dockerfile::{Context, Recipe, Source, Stage};
 use crate::programs::procfile;
 use crate::programs::rehearsal::rehearse;

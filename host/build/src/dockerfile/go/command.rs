@@ -1,5 +1,8 @@
 //! Reads the command line of `go`. Only what is known to be harmless reaches the Go of this machine.
+use minicloud_keys::Obstacle;
 use minicloud_shell::{Program, path};
+
+use crate::dockerfile::tool_settings;
 
 /// These change nothing that a task could notice.
 const IGNORED_SWITCHES: [&str; 8] = [
@@ -27,7 +30,8 @@ const IGNORED_LINKER_OPTIONS: [&str; 4] = ["buildid", "extld", "extldflags", "li
 pub enum Command {
     Nothing,
     Check(&'static str),
-    Settings,
+    /// `go env -w`, which has no effect but these obstacles.
+    Settings(Vec<Obstacle>),
     Print(String),
     Init(Option<String>),
     /// It changes `go.mod` or `vendor`, and runs no code of the project.
@@ -70,7 +74,9 @@ impl Command {
             ["version" | "clean" | "telemetry", ..]
             | ["env"]
             | ["mod", "download" | "verify", ..] => Command::Nothing,
-            ["env", "-w", ..] => Command::Settings,
+            ["env", "-w", ref rest @ ..] => {
+                Command::Settings(tool_settings::of_command("go", rest)?)
+            }
             ["env", "GOPATH"] => Command::Print(format!("{root}\n")),
             ["env", "GOOS"] => Command::Print("linux\n".to_owned()),
             ["env", "GOARCH"] => Command::Print("amd64\n".to_owned()),

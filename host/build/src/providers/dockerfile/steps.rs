@@ -1,6 +1,5 @@
 //! Runs the steps of a Dockerfile that generate files: Python inside WebAssembly, and npm and Go on this machine.
 mod install_scripts;
-mod variables;
 
 use std::fs;
 use std::io::{self, ErrorKind};
@@ -14,12 +13,12 @@ use tempfile::TempDir;
 
 use super::managers;
 use crate::cache::Work;
+use crate::dockerfile::step_variables::{self, Inheritance};
 use crate::dockerfile::tools::{Place, Runner};
 use crate::programs::tree::{Tree, on_disk};
 use crate::providers::go;
 use crate::providers::python::Interpreter;
 use crate::{Job, programs};
-pub use variables::Inheritance;
 
 /// The file from which a step reads its input.
 const INPUT: &str = ".minicloud/input";
@@ -136,7 +135,8 @@ impl<'a> Steps<'a> {
         root: &Path,
     ) -> anyhow::Result<bool> {
         let inside = project_folders(program, folder, root)?;
-        let (env, dropped) = variables::of_step(&program.env, self.inheritance, &self.job.args);
+        let (env, dropped) =
+            step_variables::of_step(&program.env, self.inheritance, &self.job.args);
         let tool = &program.args[0];
         if !dropped.is_empty() {
             self.job.note(&format!(

@@ -64,7 +64,7 @@ pub fn of_step(
     (chosen, dropped)
 }
 
-fn is_harmful(name: &str, value: &str) -> bool {
+pub(super) fn is_harmful(name: &str, value: &str) -> bool {
     let only_sizes_memory =
         name == "NODE_OPTIONS" && value.split_whitespace().all(|it| it.starts_with("--max"));
     has(HARMFUL, name) && !has(HARMLESS, name) && !only_sizes_memory
