@@ -33,3 +33,10 @@ pub fn below<'a>(path: &'a str, folder: &str) -> Option<&'a str> {
     let rest = path.strip_prefix(folder.trim_end_matches('/'))?;
     rest.strip_prefix('/').or(rest.is_empty().then_some(rest))
 }
+
+/// Whether the path is in one of the folders of the system in which projects keep their own files.
+pub fn is_usual_for_project(path: &str) -> bool {
+    ["/usr/src", "/var/www"]
+        .iter()
+        .any(|folder| below(path, folder).is_some())
+}

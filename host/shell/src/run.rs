@@ -1,19 +1,19 @@
 //! Runs lists. `simple` and `compound` run their commands, and `streams` has the redirections.
 mod compound;
 mod simple;
+mod state;
 mod streams;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::io;
-use std::rc::Rc;
 use std::time::Duration;
 
 use minicloud_keys::{Obstacle, SKIP_VARIABLE};
 
-use crate::commands::USUAL_MASK;
 use crate::limits::NESTING_MAX;
 use crate::syntax::{Chain, Command, Condition, Kind, List, Pipeline};
 use crate::{FileKind, Refusal, System, parse, path};
+pub(crate) use state::State;
 use streams::{Buffer, Streams};
 
 /// In an image with this file, `sh` behaves like that of BusyBox, and otherwise like dash.
@@ -41,30 +41,6 @@ pub struct Shell<'a> {
     /// Whether `exec` has made the current redirections permanent.
     pub(crate) keeps_streams: bool,
     depth: usize,
-}
-
-/// What a subshell gets a copy of.
-#[derive(Clone, Default)]
-pub(crate) struct State {
-    pub variables: BTreeMap<String, String>,
-    pub exported: BTreeSet<String>,
-    pub functions: BTreeMap<String, Rc<Command>>,
-    pub name: String,
-    /// The file that `source` reads.
-    pub source: Option<String>,
-    /// When `SECONDS` was 0.
-    pub started: Duration,
-    pub arguments: Vec<String>,
-    pub folder: String,
-    /// The letters of `set`, and `p` for `pipefail`.
-    pub options: BTreeSet<char>,
-    pub is_bash: bool,
-    /// The argument of `gosu` or `su`, such as `app` or `911:911`. Without it, the script runs as root.
-    pub user: Option<String>,
-    /// That of `umask`. A subshell without one inherits it.
-    pub mask: Option<u32>,
-    pub status: u8,
-    pub exit_trap: Option<String>,
 }
 
 /// Why the following commands do not run.
@@ -346,34 +322,6 @@ fn ended(ran: Ran) -> Ran {
         Ok(code) | Err(Flow::Exit(code) | Flow::Return(code)) => Ok(code),
         Err(Flow::Break(_) | Flow::Continue(_)) => Ok(0),
         Err(Flow::Abort) => Err(Flow::Abort),
-    }
-}
-
-impl State {
-    /// The state of a shell that has just started.
-    pub fn of_process(mut env: BTreeMap<String, String>, folder: &str) -> State {
-        env.insert("PWD".to_owned(), folder.to_owned());
-        State {
-            exported: env.keys().cloned().collect(),
-            variables: env,
-            name: "sh".to_owned(),
-            folder: folder.to_owned(),
-            ..State::default()
-        }
-    }
-
-    pub fn env(&self) -> BTreeMap<String, String> {
-        let mut env = self.variables.clone();
-        env.retain(|name, _| self.exported.contains(name));
-        env
-    }
-
-    pub fn mask(&self) -> u32 {
-        self.mask.unwrap_or(USUAL_MASK)
-    }
-
-    pub fn has_option(&self, letter: char) -> bool {
-        self.options.contains(&letter)
     }
 }
 

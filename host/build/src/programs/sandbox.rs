@@ -3,7 +3,7 @@ use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
 use std::time::Duration;
 
-use minicloud_shell::path::{below, parent, resolve};
+use minicloud_shell::path::{below, is_usual_for_project, parent, resolve};
 use minicloud_shell::{FileKind, Outcome, Package, Program, Refusal, System, Target, Write};
 
 use super::tree::{Entry, Tree};
@@ -276,11 +276,7 @@ impl System for Sandbox<'_> {
 }
 
 pub fn is_of_system(path: &str) -> bool {
-    // Projects keep their own files in these two.
-    let is_of_project = ["/usr/src", "/var/www"]
-        .iter()
-        .any(|it| below(path, it).is_some());
-    !is_of_project && SYSTEM_FOLDERS.iter().any(|it| below(path, it).is_some())
+    !is_usual_for_project(path) && SYSTEM_FOLDERS.iter().any(|it| below(path, it).is_some())
 }
 
 fn not_found() -> io::Error {

@@ -13,8 +13,6 @@ const ALL_BITS: u32 = 0o777;
 const STICKY: u32 = 0o1000;
 /// A container has more below these folders than a task.
 const OF_BASE_IMAGE: [&str; 6] = ["/etc", "/home", "/opt", "/run", "/usr", "/var"];
-/// Projects keep their own files in these.
-const OF_PROJECT: [&str; 2] = ["/usr/src", "/var/www"];
 
 /// A mode such as `640` or `u+x,go=`.
 #[derive(Clone, Copy)]
@@ -122,7 +120,7 @@ impl<'a> Notation<'a> {
     fn change(self, system: &mut dyn System, path: &str) -> io::Result<()> {
         let is_below = |folder| path::below(path, folder).is_some();
         let is_of_base =
-            OF_BASE_IMAGE.into_iter().any(is_below) && !OF_PROJECT.into_iter().any(is_below);
+            OF_BASE_IMAGE.into_iter().any(is_below) && !path::is_usual_for_project(path);
         let is_missing = system.kind(path).is_none() && is_of_base;
         if is_missing || is_below("/proc") || is_below("/dev") && !is_below("/dev/shm") {
             return Ok(());
