@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use anyhow::bail;
 use minicloud_client::Client;
-use minicloud_client::types::{CreateService, ErrorKind};
+use minicloud_client::types::{CreateService, ErrorKind, RemoveVolume};
 use tokio::time::{sleep, timeout};
 
 use crate::terminal::exit::Exit;
@@ -47,6 +47,8 @@ pub struct OneOff {
 pub enum Afterwards {
     Keep,
     Remove,
+    /// Also removes the volumes that are named after the service. Only for a name from [`generated_name`].
+    RemoveWithVolumes,
     /// This command prints its id, and does not wait.
     Detach,
 }
@@ -90,11 +92,20 @@ impl OneOff {
             return result;
         }
 
+        let removing = async {
+            match client.remove_service(name).await {
+                Err(error) if error.kind() != Some(ErrorKind::NotFound) => {
+                    return Err(error.to_string());
+                }
+                _ if afterwards == Afterwards::RemoveWithVolumes => {
+                    remove_volumes(client, name).await
+                }
+                _ => {}
+            }
+            Ok(())
+        };
         let removed = tokio::select! {
-            removed = client.remove_service(name) => match removed {
-                Err(error) if error.kind() != Some(ErrorKind::NotFound) => Err(error.to_string()),
-                _ => Ok(()),
-            },
+            removed = removing => removed,
             () = sleep(ANSWER_WAIT_AFTER_SIGNAL), if patience == Patience::Over => Err("the cluster has not answered".to_owned()),
             _ = signals.next() => Err("interrupted".to_owned()),
         };
@@ -106,6 +117,21 @@ impl OneOff {
             Ok(()) => {}
         }
         result
+    }
+}
+
+/// The node names the volume for a `VOLUME` after its service.
+async fn remove_volumes(client: &Client, service: &str) {
+    let mut request = RemoveVolume::default();
+    request.purge = true;
+
+    let prefix = format!("{service}-");
+    for volume in client.volumes().await.unwrap_or_default() {
+        if volume.name.starts_with(&prefix)
+            && let Err(error) = client.remove_volume_with(&volume.name, &request).await
+        {
+            warn(&[format!("cannot remove the volume {}: {error}", volume.name)]);
+        }
     }
 }
 

@@ -1,6 +1,7 @@
 //! A service follows its Dockerfile: its user, its env files and its health check.
 use super::Shop;
 use crate::routes::site::{Site, assert_contains};
+use crate::support::wait_until;
 
 const DOCKERFILE: &str = r#"FROM node:22
 WORKDIR /app
@@ -14,6 +15,8 @@ const SERVER: &str = r#"const fs = require("fs"), orders = require("os").homedir
 require("http").createServer((request, response) => {
   response.statusCode = request.url !== "/" || request.headers.host === "shop.example" ? 200 : 400;
   if (request.url === "/order") fs.appendFileSync(orders, "x");
+  if (request.url === "/pair") { const file = fs.openSync("/cache/pair", "w"); fs.writeSync(file, "a"); fs.writeSync(file, "b"); }
+  if (fs.existsSync("/cache/sick")) response.statusCode = 500;
   response.end(request.url === "/" ? "" : fs.readFileSync(request.url === "/env" ? ".env" : orders));
 }).listen(3000);
 "#;
@@ -46,13 +49,28 @@ fn a_service_has_the_home_the_env_file_and_the_health_check_of_its_dockerfile() 
     assert_eq!(node.http(8000, "/env").unwrap().1, "KEY=another-key\n");
     assert_eq!(node.http(8000, "/order").unwrap().1, "xx");
 
+    node.http(8000, "/pair");
+    assert_eq!(shop.ok("compose exec web cat /cache/pair"), "ab");
+
     let key = shop.ok("compose exec web cat /proc/sys/kernel/random/uuid");
     assert_eq!((key.len(), &key[13..15]), (37, "-4"), "{key}");
     let missing = shop.refused("compose exec web node --env-file=missing.env server.js");
-    assert_contains(&missing, "ENOENT");
+    assert_contains(&missing, "missing.env: not found");
 
     let editing = shop.refused("compose exec web sh -c 'sed -i s/KEY/A/ .env; true'");
     assert_contains(&editing, "a script cannot change");
+
+    // Nothing would replace the task, so it stays while it is unhealthy.
+    let task = node.running("shop_web")[0]["id"].clone();
+    shop.ok("compose exec web touch /cache/sick");
+    wait_until("unhealthy", || {
+        node.running("shop_web")[0]["health"] == "unhealthy"
+    });
+    shop.ok("compose exec web rm /cache/sick");
+    wait_until("an answer", || {
+        matches!(node.http(8000, "/env"), Some((200, _)))
+    });
+    assert_eq!(node.running("shop_web")[0]["id"], task);
 
     // The volume for `VOLUME` belongs to the service, and to its project.
     shop.ok("compose exec web touch /cache/of-service");
@@ -61,4 +79,16 @@ fn a_service_has_the_home_the_env_file_and_the_health_check_of_its_dockerfile() 
     assert_eq!(count(), 2);
     shop.ok("compose down -v");
     assert_eq!(count(), 0);
+
+    // Here, the node creates the volume.
+    shop.write(
+        "compose.yml",
+        "services: {web: {image: shop-web, healthcheck: {disable: true}}}",
+    );
+    shop.ok("compose up -d");
+    assert_eq!(count(), 1);
+    shop.ok("compose down -v");
+    assert_eq!(count(), 0);
+    // The volume of the first `run --rm` is gone too.
+    assert!(!shop.ok("volume ls -q").contains("-cache"));
 }

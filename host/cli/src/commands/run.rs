@@ -76,7 +76,9 @@ impl Run {
             escaping: Escaping::unless(self.raw),
             afterwards: match (self.rm, self.detach) {
                 (_, true) => Afterwards::Detach,
-                (true, _) => Afterwards::Remove,
+                // The volumes of a chosen name may be those of an earlier service.
+                (true, _) if self.name.is_some() => Afterwards::Remove,
+                (true, _) => Afterwards::RemoveWithVolumes,
                 _ => Afterwards::Keep,
             },
         };

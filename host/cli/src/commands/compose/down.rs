@@ -1,4 +1,6 @@
 //! `compose down`: removes the services of a project.
+use std::collections::BTreeSet;
+
 use anyhow::ensure;
 use clap::Args;
 use futures::future::try_join_all;
@@ -7,6 +9,7 @@ use minicloud_client::types::{RemoveVolume, ServiceSummary};
 use minicloud_compose::Flavour;
 use minicloud_core::copies::EXTERNAL_LABEL;
 use minicloud_core::spec::Labels;
+use minicloud_service_spec::volume_of_image;
 
 use super::external::label_volumes;
 use super::labels;
@@ -82,6 +85,7 @@ impl Down {
         owner.release_external_files(client).await?;
         let external = owner.external(&services);
         label_volumes(client, owner, &external).await?;
+        let of_images = volumes_of_images(client, &services).await?;
         let removed = self.remove_services(client, owner, &services).await?;
 
         let is_own = |labels: &Labels| owner.has_created(labels);
@@ -116,16 +120,20 @@ impl Down {
         };
         for volume in client.volumes().await? {
             let name = &volume.name;
-            if !is_own(&volume.labels) {
+            let is_of_image = volume.labels.is_empty() && of_images.contains(name);
+            if !is_own(&volume.labels) && !is_of_image {
                 continue;
             }
 
+            // Without the file, a volume with that name could be an external one.
+            let is_disposable =
+                is_of_image && owner.declared.is_some() && removed == Removed::AllServices;
             if external.contains(&format!("volume/{name}")) || is_external(&volume.labels) {
                 eprintln!("Volume {name}  kept, because it is external");
-            } else if !is_declared(name, &volume.labels) {
-                eprintln!("Volume {name}  kept, because it is not in the file");
-            } else {
+            } else if is_disposable || !is_of_image && is_declared(name, &volume.labels) {
                 self.remove_volume(client, name).await?;
+            } else {
+                eprintln!("Volume {name}  kept, because it is not in the file");
             }
         }
 
@@ -203,6 +211,22 @@ impl Down {
         }
         Ok(())
     }
+}
+
+/// The volumes with the names that a node gives to those of an image. A node creates them without labels.
+async fn volumes_of_images(
+    client: &Client,
+    services: &[ServiceSummary],
+) -> anyhow::Result<BTreeSet<String>> {
+    let mut names = BTreeSet::new();
+    for service in services {
+        for mount in client.service(&service.name).await?.spec.task.mounts {
+            if mount.source == volume_of_image(&service.name, &mount.target) {
+                names.insert(mount.source);
+            }
+        }
+    }
+    Ok(names)
 }
 
 fn is_external(labels: &Labels) -> bool {

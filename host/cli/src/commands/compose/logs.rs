@@ -14,7 +14,7 @@ use crate::local_node::data_dir::Choice;
 use crate::project::load::{LongProjectArgs, ProjectArgs};
 use crate::runtime::block_on;
 use crate::terminal::interrupt::interrupted;
-use crate::terminal::output::Escaping;
+use crate::terminal::output::{Escaping, warn};
 pub use follow::Follow;
 pub use writer::LineFormat;
 
@@ -79,6 +79,14 @@ impl Logs {
         block_on(async {
             let client = node.client(&name).await?;
             let services = labels::chosen(&client, &name, &self.services).await?;
+            for service in &services {
+                if service.labels.contains_key(labels::STOPPED) {
+                    let key = labels::key(service);
+                    warn(&[format!(
+                        "service {key} is stopped, and its output was removed with its tasks"
+                    )]);
+                }
+            }
             let mut follow = Follow::new(query, format);
 
             // With --tail, print the last lines first, and then follow the output after them.

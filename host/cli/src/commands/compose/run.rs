@@ -8,7 +8,7 @@ use std::io::{self, IsTerminal};
 use anyhow::{Context, ensure};
 use clap::Args;
 use minicloud_client::Client;
-use minicloud_client::types::{CreateService, RemoveVolume};
+use minicloud_client::types::CreateService;
 use minicloud_compose::{Flavour, Loaded, Mode, MountSource, Project, Service, Wanted};
 use minicloud_core::limits::NAME_CHARS_MAX;
 use minicloud_core::spec::{Labels, RestartCondition};
@@ -29,7 +29,7 @@ use crate::project::survey::{ANONYMOUS_LABEL, OF_IMAGE_LABEL};
 use crate::project::{declare, directories, stack, wait};
 use crate::runtime::block_on;
 use crate::terminal::interrupt::Signals;
-use crate::terminal::output::{Escaping, warn};
+use crate::terminal::output::Escaping;
 
 /// It tells the programs of a task that a person answers their prompts.
 const TERMINAL_VARIABLE: &str = "MINICLOUD_TERMINAL";
@@ -144,9 +144,7 @@ impl Run {
 
             let job = with_own_volumes(service, &project);
             let request = self.task.request(&loaded, &job, &image, &names, entrypoint);
-            let result = self.task.run(client, request).await;
-            remove_own_volumes(client, &job).await;
-            result
+            self.task.run(client, request).await
         })
     }
 
@@ -330,7 +328,7 @@ impl Task {
                 Input::Standard
             },
             escaping: Escaping::unless(false),
-            afterwards: Afterwards::Remove,
+            afterwards: Afterwards::RemoveWithVolumes,
         };
         one_off.run(client, request, Signals::listen()?).await
     }
@@ -354,21 +352,6 @@ fn with_own_volumes(service: &Service, project: &Project) -> Service {
         }
     }
     job
-}
-
-/// The volumes for `VOLUME` are named after the job too.
-async fn remove_own_volumes(client: &Client, job: &Service) {
-    let mut request = RemoveVolume::default();
-    request.purge = true;
-
-    let prefix = format!("{}-", job.name);
-    for volume in client.volumes().await.unwrap_or_default() {
-        if volume.name.starts_with(&prefix)
-            && let Err(error) = client.remove_volume_with(&volume.name, &request).await
-        {
-            warn(&[format!("cannot remove the volume {}: {error}", volume.name)]);
-        }
-    }
 }
 
 fn job_name(service: &str) -> String {
