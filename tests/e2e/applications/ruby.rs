@@ -260,13 +260,15 @@ fn without_a_dockerfile_a_worker_gets_its_signal() {
     // Each request reports how many have begun before it ends.
     shop.write(
         "config.ru",
-        "n = 0; run proc { n += 1; sleep 0.2; [200, {}, [n.to_s]] }",
+        "n = 0; run proc { |env| n += 1; sleep 0.2; [200, {}, [env['HTTP_X_FORWARDED_FOR'][/^198.*/] || n.to_s]] }",
     );
     shop.ok("build -t app .");
     shop.ok("service create --name single -p 8001:80 app puma -t 1:1");
     let url = format!("http://{}:8001/", shop.site.cluster.nodes[0].ip);
     let at_once = format!("curl -s --noproxy '*' -Z --parallel-immediate {url} {url} {url}");
     assert_eq!(shop.shell(&at_once), "123");
+    let forwarded = format!("curl -s --noproxy '*' -H 'X-Forwarded-For: 198.51.100.7' {url}");
+    assert_eq!(shop.shell(&forwarded), "198.51.100.7");
 
     // A file that stays open has no buffer that a stop could lose.
     shop.write(

@@ -222,14 +222,15 @@ function linkScripts(own) {
 
       // The fields for the time of a file's creation would hide the accessors of `fs/index.ts`.
       build.onLoad({ filter: /jco-std.*\/fs\/classes\.js$/ }, ({ path }) => ({
-        contents: readFileSync(path, "utf8").replace(/^ +birthtime\w*;$/gm, ""),
+        contents: patched(path, [[/^ +birthtime\w*;$/gm, ""]]),
       }));
 
       // The library writes a string without a position to the start of its file, and ignores flags that are numbers.
       build.onLoad({ filter: /jco-std.*\/fs\/core\.js$/ }, ({ path }) => ({
-        contents: readFileSync(path, "utf8")
-          .replace(/(?<=write(Sync)?\((descriptor, )?value, offsetOr\w+) = 0/g, "")
-          .replaceAll('typeof options.flag === "string" ? options.flag : undefined', "options.flag ?? undefined"),
+        contents: patched(path, [
+          [/(?<=write(Sync)?\((descriptor, )?value, offsetOr\w+) = 0/g, ""],
+          ['typeof options.flag === "string" ? options.flag : undefined', "options.flag ?? undefined"],
+        ]),
       }));
 
       // A large table is much smaller as a text than as bytecode.
@@ -238,4 +239,21 @@ function linkScripts(own) {
       }));
     },
   };
+}
+
+/**
+ * Returns the text of a library's file with these replacements. Fails if a new version lacks one of the places.
+ *
+ * @param {string} path
+ * @param {[RegExp | string, string][]} replacements
+ * @returns {string}
+ */
+function patched(path, replacements) {
+  let text = readFileSync(path, "utf8");
+  for (const [old, replacement] of replacements) {
+    const changed = text.replaceAll(old, replacement);
+    if (changed === text) throw new Error(`cannot patch ${path}: it lacks ${old}`);
+    text = changed;
+  }
+  return text;
 }

@@ -28,6 +28,7 @@ module Minicloud
       def env
         env = CONSTANTS.merge('SCRIPT_NAME' => +'', 'rack.errors' => $stderr, 'rack.url_scheme' => @scheme)
         add_headers(env)
+        add_peer(env)
         add_target(env)
 
         @input = env['rack.input'] = StringIO.new(String.new)
@@ -56,8 +57,14 @@ module Minicloud
           value = [env[key], value].join(name == 'cookie' ? '; ' : ', ') if env.key?(key)
           env[key] = value
         end
-        # The node has added the last address.
-        env['REMOTE_ADDR'] = env.fetch('HTTP_X_FORWARDED_FOR', '').rpartition(',').last.strip
+      end
+
+      # The node has appended the address of its peer. Behind another proxy, Rack would take that for the client.
+      #: (Hash[String, Object]) -> void
+      def add_peer(env)
+        forwarded, _, peer = env.fetch('HTTP_X_FORWARDED_FOR', '').rpartition(',')
+        env['REMOTE_ADDR'] = peer.strip
+        env['HTTP_X_FORWARDED_FOR'] = forwarded unless forwarded.empty?
       end
 
       #: (Hash[String, Object]) -> void
