@@ -92,7 +92,7 @@ pub enum StoreError {
     #[error("{} is in use by another minicloud process; stop that process first", .0.display())]
     InUse(PathBuf),
     #[error(
-        "{} is damaged ({reason}); if the cluster has other managers, remove the data directory and join this node again as a new one; otherwise, restore a backup",
+        "{} is damaged ({reason}); if the cluster has other managers, remove the data directory except its folder 'volumes', and join this node again as a new one; otherwise, restore a backup",
         path.display()
     )]
     Damaged { path: PathBuf, reason: String },
