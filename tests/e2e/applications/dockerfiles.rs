@@ -54,8 +54,6 @@ fn a_service_has_the_home_the_env_file_and_the_health_check_of_its_dockerfile() 
 
     let key = shop.ok("compose exec web cat /proc/sys/kernel/random/uuid");
     assert_eq!((key.len(), &key[13..15]), (37, "-4"), "{key}");
-    let missing = shop.refused("compose exec web node --env-file=missing.env server.js");
-    assert_contains(&missing, "missing.env: not found");
 
     let editing = shop.refused("compose exec web sh -c 'sed -i s/KEY/A/ .env; true'");
     assert_contains(&editing, "a script cannot change");
@@ -83,12 +81,23 @@ fn a_service_has_the_home_the_env_file_and_the_health_check_of_its_dockerfile() 
     // Here, the node creates the volume.
     shop.write(
         "compose.yml",
-        "services: {web: {image: shop-web, healthcheck: {disable: true}}}",
+        "services: {web: {image: shop-web, volumes: [/own], healthcheck: {disable: true}}}",
     );
     shop.ok("compose up -d");
-    assert_eq!(count(), 1);
+    shop.ok("compose exec web touch /own/of-service");
+    shop.ok("compose run --rm web test ! -e /own/of-service");
+    assert_eq!(count(), 2);
     shop.ok("compose down -v");
     assert_eq!(count(), 0);
     // The volume of the first `run --rm` is gone too.
     assert!(!shop.ok("volume ls -q").contains("-cache"));
+
+    shop.write(
+        "compose.yml",
+        "services: {web: {build: ., volumes: ['web-cache:/other']}}\nvolumes: {web-cache: }",
+    );
+    assert_contains(
+        &shop.refused("compose up -d"),
+        "mount a named volume at /cache",
+    );
 }

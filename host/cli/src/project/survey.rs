@@ -21,7 +21,7 @@ use tokio::task::spawn_blocking;
 use super::image;
 use crate::image::build::job;
 use images::Kind;
-pub use volumes::{ANONYMOUS_LABEL, OF_IMAGE_LABEL};
+pub use volumes::{ANONYMOUS_LABEL, OF_IMAGE_LABEL, unnamed_targets};
 
 pub struct Survey<'a> {
     /// The names of the images that the cluster has. `None` without a cluster.
@@ -110,9 +110,8 @@ impl<'a> Survey<'a> {
                         if project.flavour == Flavour::Compose {
                             volumes::mark_anonymous(loaded, service, &mut project.volumes);
                             for target in following.volumes {
-                                let added =
-                                    volumes::add_for_image(service, loaded, &project.name, target);
-                                project.volumes.extend(added);
+                                let all = &mut project.volumes;
+                                volumes::add_for_image(service, loaded, target, all, findings);
                             }
                         }
                     }
@@ -130,12 +129,11 @@ impl<'a> Survey<'a> {
                     if kind == Kind::Redis {
                         redis::replace(service, &keys, findings);
                         loaded.remove_key(&service.key, "entrypoint");
-                        project.volumes.extend(redis::keep_data(
-                            service,
-                            loaded,
-                            &project.name,
-                            project.flavour,
-                        ));
+                        // In a stack, each task would get a new volume.
+                        if project.flavour == Flavour::Compose && redis::saves_data(service) {
+                            let all = &mut project.volumes;
+                            volumes::add_for_image(service, loaded, redis::DATA, all, findings);
+                        }
                     }
                     kind != Kind::Other
                 }

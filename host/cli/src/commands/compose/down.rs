@@ -120,20 +120,20 @@ impl Down {
         };
         for volume in client.volumes().await? {
             let name = &volume.name;
-            let is_of_image = volume.labels.is_empty() && of_images.contains(name);
-            if !is_own(&volume.labels) && !is_of_image {
+            let is_of_node = volume.labels.is_empty() && is_named_after_service(name, owner);
+            if !is_own(&volume.labels) && !is_of_node {
                 continue;
             }
 
-            // Without the file, a volume with that name could be an external one.
-            let is_disposable =
-                is_of_image && owner.declared.is_some() && removed == Removed::AllServices;
+            let is_in_use_by_image = of_images.contains(name) && removed == Removed::AllServices;
             if external.contains(&format!("volume/{name}")) || is_external(&volume.labels) {
                 eprintln!("Volume {name}  kept, because it is external");
-            } else if is_disposable || !is_of_image && is_declared(name, &volume.labels) {
-                self.remove_volume(client, name).await?;
-            } else {
+            } else if is_of_node && !is_in_use_by_image {
+                eprintln!("Volume {name}  kept, because it has no label of the project");
+            } else if !is_of_node && !is_declared(name, &volume.labels) {
                 eprintln!("Volume {name}  kept, because it is not in the file");
+            } else {
+                self.remove_volume(client, name).await?;
             }
         }
 
@@ -213,20 +213,29 @@ impl Down {
     }
 }
 
-/// The volumes with the names that a node gives to those of an image. A node creates them without labels.
+/// The volumes that the images of these services have asked for. A node creates them without labels.
 async fn volumes_of_images(
     client: &Client,
     services: &[ServiceSummary],
 ) -> anyhow::Result<BTreeSet<String>> {
     let mut names = BTreeSet::new();
     for service in services {
-        for mount in client.service(&service.name).await?.spec.task.mounts {
-            if mount.source == volume_of_image(&service.name, &mount.target) {
+        let task = client.service(&service.name).await?.spec.task;
+        for mount in task.mounts {
+            if mount.source == volume_of_image(&service.name, &mount.target)
+                && let Ok(image) = client.image(&task.image.digest.to_string()).await
+                && image.defaults.volumes.contains(&mount.target)
+            {
                 names.insert(mount.source);
             }
         }
     }
     Ok(names)
+}
+
+fn is_named_after_service(volume: &str, owner: &Owner) -> bool {
+    let mut services = owner.declared.iter().flat_map(|file| &file.services);
+    services.any(|service| volume.starts_with(&format!("{service}-")))
 }
 
 fn is_external(labels: &Labels) -> bool {

@@ -25,7 +25,7 @@ use crate::project::files::Names;
 use crate::project::image::{self, BuildWhen, Resolved};
 use crate::project::load::{LongProjectArgs, ProjectArgs};
 use crate::project::ownership::Owner;
-use crate::project::survey::{ANONYMOUS_LABEL, OF_IMAGE_LABEL};
+use crate::project::survey::{OF_IMAGE_LABEL, unnamed_targets};
 use crate::project::{declare, directories, stack, wait};
 use crate::runtime::block_on;
 use crate::terminal::interrupt::Signals;
@@ -142,7 +142,7 @@ impl Run {
             let (_, names) = declare::dependencies(client, &project).await?;
             start_dependencies(&node, client, &loaded, &project, service).await?;
 
-            let job = with_own_volumes(service, &project);
+            let job = with_own_volumes(service, &loaded, &project);
             let request = self.task.request(&loaded, &job, &image, &names, entrypoint);
             self.task.run(client, request).await
         })
@@ -335,18 +335,18 @@ impl Task {
 }
 
 /// Returns the service under a new name. As in Docker, it shares no volume without a name with the original.
-fn with_own_volumes(service: &Service, project: &Project) -> Service {
+fn with_own_volumes(service: &Service, loaded: &Loaded, project: &Project) -> Service {
     let mut job = service.clone();
     job.name = job_name(&service.name);
 
-    let is_anonymous = |name: &str| {
-        let named = project.volumes.iter().filter(|it| it.name == name);
-        let mut labels = named.flat_map(|it| it.labels.keys());
-        labels.any(|it| it == ANONYMOUS_LABEL || it == OF_IMAGE_LABEL)
+    let unnamed = unnamed_targets(loaded, service);
+    let is_of_image = |name: &str| {
+        let mut volumes = project.volumes.iter();
+        volumes.any(|it| it.name == name && it.labels.contains_key(OF_IMAGE_LABEL))
     };
     for (number, mount) in job.mounts.iter_mut().enumerate() {
         if let MountSource::Volume(name) = &mut mount.source
-            && is_anonymous(name)
+            && (unnamed.contains(&&mount.target) || is_of_image(name))
         {
             *name = format!("{}-{number}", job.name);
         }
@@ -354,9 +354,11 @@ fn with_own_volumes(service: &Service, project: &Project) -> Service {
     job
 }
 
+/// It leaves room for the number in the name of a volume.
 fn job_name(service: &str) -> String {
     let suffix = generated_name("run");
-    format!("{service:.*}-{suffix}", NAME_CHARS_MAX - suffix.len() - 1)
+    let room = NAME_CHARS_MAX - suffix.len() - "--00".len();
+    format!("{service:.room$}-{suffix}")
 }
 
 fn labels(project: &str) -> Labels {

@@ -4,9 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use minicloud_build::Findings;
-use minicloud_compose::{
-    Flavour, Loaded, MountSource, ProgramKeys, ProjectVolume, Service, Source, split_words,
-};
+use minicloud_compose::{MountSource, ProgramKeys, Service, Source, split_words};
 use minicloud_keys::{SKIP_VARIABLE, Table};
 use minicloud_node_base::text_file;
 
@@ -24,7 +22,7 @@ const LIMITED: [&str; 5] = [
     "notify-keyspace-events",
     "protected-mode",
 ];
-const DATA: &str = "/data";
+pub const DATA: &str = "/data";
 /// Redis Stack reads this file if it exists.
 const STACK_FILE: &str = "/redis-stack.conf";
 
@@ -68,23 +66,10 @@ pub fn replace(service: &mut Service, keys: &ProgramKeys, findings: &mut Finding
     }
 }
 
-/// Docker's images have a volume for their data. In a stack, each task would get a new one.
-pub fn keep_data(
-    service: &mut Service,
-    loaded: &Loaded,
-    project: &str,
-    flavour: Flavour,
-) -> Option<ProjectVolume> {
-    let saves_nothing = service.args.windows(2).any(|pair| pair == ["--save", ""])
-        && !service
-            .args
-            .windows(2)
-            .any(|pair| pair == ["--appendonly", "yes"]);
-    if flavour == Flavour::Stack || saves_nothing || service.replicas() != Some(1) {
-        return None;
-    }
-
-    super::volumes::add_for_image(service, loaded, project, DATA)
+/// Docker's images have a volume for their data.
+pub fn saves_data(service: &Service) -> bool {
+    let has = |pair: [&str; 2]| service.args.windows(2).any(|it| it == pair);
+    (!has(["--save", ""]) || has(["--appendonly", "yes"])) && service.replicas() == Some(1)
 }
 
 impl Replacement<'_> {

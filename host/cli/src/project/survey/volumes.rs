@@ -1,4 +1,5 @@
 //! The volumes of a compose project that have no name in its files.
+use minicloud_build::Findings;
 use minicloud_compose::{Flavour, Loaded, MountSource, ProjectVolume, Service, VolumeMount};
 
 /// Marks a volume without a name that an image has filled. `compose down` removes it, so that a new build fills a new one.
@@ -6,22 +7,29 @@ pub const ANONYMOUS_LABEL: &str = "minicloud.anonymous";
 /// Marks a volume that only an image declares. `compose down -v` removes it.
 pub const OF_IMAGE_LABEL: &str = "minicloud.of-image";
 
-/// Mounts a volume for a `VOLUME` of the image, unless the service mounts something there. It has the name that a node
-/// would give it.
+/// Mounts a volume for a `VOLUME` of the image, unless the service mounts something there, and adds it to `volumes`.
+/// It has the name that a node would give it.
 pub fn add_for_image(
     service: &mut Service,
     loaded: &Loaded,
-    project: &str,
     target: &str,
-) -> Option<ProjectVolume> {
+    volumes: &mut Vec<ProjectVolume>,
+    findings: &mut Findings,
+) {
     let temporary = service.change(loaded).settings.tmpfs_add;
     let mounted = service.mounts.iter().map(|mount| &mount.target);
     let mut targets = mounted.chain(temporary.keys());
     if targets.any(|it| it.trim_end_matches('/') == target) {
-        return None;
+        return;
     }
 
     let name = minicloud_service_spec::volume_of_image(&service.name, target);
+    if volumes.iter().any(|it| it.name == name) {
+        return findings.obstacle(format!(
+            "{}: the image keeps data in {target}, whose volume would be {name}, which has another use; mount a named volume at {target}",
+            service.at
+        ));
+    }
     service.mounts.push(VolumeMount {
         source: MountSource::Volume(name.clone()),
         target: target.to_owned(),
@@ -31,22 +39,26 @@ pub fn add_for_image(
         at: service.at.clone(),
     });
 
-    let mut labels = Flavour::Compose.labels(project, None);
+    let mut labels = Flavour::Compose.labels(&loaded.name, None);
     labels.insert(OF_IMAGE_LABEL.to_owned(), String::new());
-    Some(ProjectVolume {
+    volumes.push(ProjectVolume {
         key: name.clone(),
         name,
         external: false,
         labels,
         at: service.at.clone(),
-    })
+    });
+}
+
+/// The targets at which the files mount a volume without a name.
+pub fn unnamed_targets<'a>(loaded: &'a Loaded, service: &Service) -> Vec<&'a String> {
+    let written = loaded.compose.services[&service.key].value.volumes.iter();
+    let unnamed = written.filter(|it| it.value.source.as_ref().is_none_or(String::is_empty));
+    unnamed.filter_map(|it| it.value.target.as_ref()).collect()
 }
 
 pub fn mark_anonymous(loaded: &Loaded, service: &Service, volumes: &mut [ProjectVolume]) {
-    let written = loaded.compose.services[&service.key].value.volumes.iter();
-    let unnamed = written.filter(|it| it.value.source.as_ref().is_none_or(String::is_empty));
-    let targets = Vec::from_iter(unnamed.filter_map(|it| it.value.target.as_ref()));
-
+    let targets = unnamed_targets(loaded, service);
     for mount in service
         .mounts
         .iter()
