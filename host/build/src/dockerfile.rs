@@ -175,9 +175,19 @@ impl Evaluator<'_, '_> {
 
     /// The packages of Python are in the snapshot, so a task never reads these folders.
     fn check_patches(&mut self, stage: &Stage) {
+        let searched = stage
+            .process
+            .env
+            .get("PYTHONPATH")
+            .map_or("", String::as_str);
         let is_patch = |(path, entry): &(&str, &Entry)| {
+            let is_searched = |folder: &str| {
+                let folder = folder.trim_start_matches('/');
+                folder.contains("-packages") && path.starts_with(folder)
+            };
+            let is_vendored = !path.starts_with("usr/") && searched.split(':').any(is_searched);
             let inside = path.split_once("lib/python3").map_or("", |it| it.1);
-            inside.contains("-packages/") && **entry != Entry::Folder
+            inside.contains("-packages/") && **entry != Entry::Folder && !is_vendored
         };
         if let Some((path, _)) = stage.files.tree.below("/").find(is_patch) {
             self.line = stage.image.1;

@@ -15,7 +15,6 @@ import { hasHeldTimers, nextDueMs, runDue } from "./timers.ts";
 
 // The exit codes of Node.js.
 const FAILED_IN_HANDLER = 7;
-const INVALID_ARGUMENT = 9;
 const UNSETTLED_AWAIT = 13;
 
 /** `step`, or `last` for the program that the task exists for. */
@@ -61,7 +60,7 @@ export function startProgram(): void {
   if (process.env.pm_id !== undefined) process.send = (): boolean => true;
 
   // The assignment also applies TZ.
-  const variables = valuesOf("--env-file").map((file) => builtin("util").parseEnv(readEnvFile(file)));
+  const variables = valuesOf("--env-file").map((file) => builtin("util").parseEnv(readText(absolute(file))));
   Object.assign(process.env, ...variables, { ...process.env });
 
   const [[code], [section]] = [valuesOf("--eval"), valuesOf("--pm2")];
@@ -96,14 +95,6 @@ export function turn(): number | undefined {
   if (!isReady && isEvaluated && !lifecycle.mayServe) lifecycle.reportReady();
   if (idling.startMs !== undefined) idling.sinceMs ||= engine.now();
   return nextDueMs();
-}
-
-function readEnvFile(file: string): string {
-  if (!engine.kind(absolute(file))) {
-    console.error(`node: ${file}: not found`);
-    engine.exit(INVALID_ARGUMENT);
-  }
-  return readText(absolute(file));
 }
 
 async function inTurn(steps: (() => unknown)[]): Promise<void> {

@@ -28,11 +28,8 @@ impl Evaluator<'_, '_> {
             variables.entry("HOME".to_owned()).or_insert(home);
         }
         let line = args.join(" ");
-        // `find` would meet no file, and succeed.
-        let searches_packages =
-            line.contains("find /usr/local/lib") || line.contains("site-packages");
-        if searches_packages && line.contains("find ") && line.contains("sed -i") {
-            self.refuse_patch("sed -i");
+        if line.split(['&', ';', '\n']).any(edits_found_packages) {
+            self.refuse_patch("find with sed");
         }
 
         let edits_nginx =
@@ -160,4 +157,12 @@ impl Evaluator<'_, '_> {
         );
         Some((target, hidden))
     }
+}
+
+/// Such a `find` would meet no file and succeed, because a stage lacks the installed packages.
+fn edits_found_packages(pipeline: &str) -> bool {
+    let words = || pipeline.split([' ', '\t', '"', '\'', '(', '|']);
+    let has_packages =
+        |word: &str| word.starts_with("/usr/local/lib") || word.contains("site-packages");
+    words().any(|it| it == "find") && words().any(has_packages) && words().any(|it| it == "sed")
 }

@@ -278,9 +278,19 @@ fn a_file_that_a_task_or_a_bundler_would_miss_is_an_obstacle() {
             "'dockerfile:site-packages'",
         ),
         (
-            "RUN find /usr/local/lib -name a.py -exec sed -i 1d {} +",
+            "RUN find /usr/local/lib -name a.py -exec sed -E -i 1d {} +",
             ("a.py", ""),
             "'dockerfile:site-packages'",
+        ),
+        (
+            "COPY . .\nRUN find /usr/local/lib -delete && sed -i 1d a.py",
+            ("a.py", ""),
+            "",
+        ),
+        (
+            "ENV PYTHONPATH=/v/lib/python3.12/site-packages\nCOPY a.py $PYTHONPATH/",
+            ("a.py", ""),
+            "",
         ),
         ("COPY venv /venv", ("venv/pyvenv.cfg", ""), "COPY venv"),
         (copy, ("venv/pyvenv.cfg", ""), ""),

@@ -89,10 +89,8 @@ pub fn run_with(
             }
             "--env-file" | "--env-file-if-exists" => {
                 let file = value()?;
-                // The image of a Dockerfile has the files that it has in Docker, where Node.js fails without this one.
-                let is_required =
-                    name == "--env-file" && has_sources && (shell.is_dash() || shell.is_busybox());
-                if is_required || skip_env_file(shell, file).is_none() {
+                // The build leaves out the `env_file` of a service, and a preview receives no `.env`.
+                if skip_env_file(shell, file).is_none() {
                     passed.extend(has_sources.then_some(["--env-file", file].map(str::to_owned))?);
                 }
             }

@@ -90,6 +90,14 @@ impl Shell<'_> {
         let is_of_package = !command.contains('/') || command.contains("node_modules/.bin/");
         let is_in_bin = matches!(path::file_name(path::parent(command)), "bin" | "sbin");
         let is_by_name = is_of_package || is_in_bin || commands::replaces_script(name);
+        // The programs of coreutils behave as the builtins of Bash, whichever shell starts them.
+        if command.contains('/') && is_in_bin && matches!(name, "echo" | "test" | "[") {
+            let was_bash = std::mem::replace(&mut self.state.is_bash, true);
+            let ran = self.execute(&[&[name.to_owned()], rest].concat(), place);
+            self.state.is_bash = was_bash;
+            return ran;
+        }
+
         self.nested(|shell| {
             if is_by_name && let Some(ran) = commands::run(shell, name, rest, place) {
                 return ran;
@@ -139,7 +147,7 @@ impl Shell<'_> {
         let interpreter = first.and_then(|line| line.strip_prefix("#!"));
         let mut args = Vec::from_iter(
             interpreter
-                .unwrap_or("sh")
+                .unwrap_or(if self.state.is_bash { "bash" } else { "sh" })
                 .split_whitespace()
                 .map(str::to_owned),
         );

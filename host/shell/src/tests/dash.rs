@@ -7,6 +7,8 @@ const SCRIPTS: &[&str] = &[
     r#"export D=~/data E="~/e" F=a:~/f:~ G=a~/g; H=$D:~/h; f() { local I=~; echo $I; }; f; echo $D $E $F $G $H"#,
     "echo a; . ./missing; echo b",
     "[ 1 == 1 ]; echo $?; [[ a ]]; echo $?; echo A=1 > e; source ./e; echo -e $? $A; [ == = == ]; echo $?",
+    r"/bin/echo -e 'a\nb'; /bin/echo 'c\nd'; /usr/bin/test a == a; echo $?",
+    "echo '[[ a ]] && echo yes' > s; chmod +x s; bash -c ./s",
     "echo a > f; cat missing f; echo $?",
     "touch f; readlink f; echo $?; readlink absent || echo none",
     r#"echo 'a\nb' "[$RANDOM]""#,

@@ -41,7 +41,10 @@ def customize() -> None:
     """Python imports this module before any program."""
     folders = os.environ.get("PYTHONPATH", "").split(":")
     if any(folder and os.path.isfile(f"{folder}/sitecustomize.py") for folder in folders):
-        importlib.import_module("sitecustomize")
+        try:
+            importlib.import_module("sitecustomize")
+        except Exception as error:
+            print(f"Error in sitecustomize: {type(error).__name__}: {error}", file=sys.stderr)
 
 
 def run_python(command: interpreter.Command) -> None:
