@@ -16,6 +16,8 @@ use minicloud_client::Client;
 use minicloud_client::types::{CreateService, ErrorKind, RemoveVolume};
 use tokio::time::{sleep, timeout};
 
+use crate::flags::service::WaitFlags;
+use crate::rollout::progress::wait_for_removal;
 use crate::terminal::exit::Exit;
 use crate::terminal::interrupt::Signals;
 use crate::terminal::output::{Closed, Escaping, say, warn};
@@ -126,10 +128,16 @@ async fn remove_volumes(client: &Client, service: &str) {
     request.purge = true;
 
     let prefix = format!("{service}-");
-    for volume in client.volumes().await.unwrap_or_default() {
-        if volume.name.starts_with(&prefix)
-            && let Err(error) = client.remove_volume_with(&volume.name, &request).await
-        {
+    let mut volumes = client.volumes().await.unwrap_or_default();
+    volumes.retain(|volume| volume.name.starts_with(&prefix));
+
+    for volume in volumes {
+        let removing = async {
+            // A volume is in use until its service is gone.
+            wait_for_removal(client, service, WaitFlags::QUIET).await?;
+            anyhow::Ok(client.remove_volume_with(&volume.name, &request).await?)
+        };
+        if let Err(error) = removing.await {
             warn(&[format!("cannot remove the volume {}: {error}", volume.name)]);
         }
     }

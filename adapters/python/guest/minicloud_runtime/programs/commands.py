@@ -43,7 +43,7 @@ def customize() -> None:
     if any(folder and os.path.isfile(f"{folder}/sitecustomize.py") for folder in folders):
         try:
             importlib.import_module("sitecustomize")
-        except Exception as error:
+        except Exception as error:  # noqa: BLE001 - Python continues after any error
             print(f"Error in sitecustomize: {type(error).__name__}: {error}", file=sys.stderr)
 
 
