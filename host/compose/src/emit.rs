@@ -1,4 +1,5 @@
 //! Prints a tree as YAML for `compose config`. The output can be parsed again and means the same.
+use crate::scalars::would_change;
 use crate::tree::{Kind, Node, Scalar};
 
 /// The tree as YAML in block style, indented by two spaces.
@@ -66,7 +67,7 @@ fn scalar(scalar: &Scalar) -> String {
     let text = scalar.text.replace('$', "$$");
     // A plain scalar that is a number or boolean must stay without quotes. Other plain scalars can
     // contain the value of a variable, which may need quotes.
-    if scalar.plain && is_typed(&text) {
+    if scalar.plain && is_typed(&text) && !would_change(&text) {
         text
     } else {
         string(&text)
@@ -79,7 +80,8 @@ fn string(text: &str) -> String {
     let plain = text
         .chars()
         .all(|c| c.is_ascii_alphanumeric() || " /._-:=@+,$(){}~%".contains(c));
-    let ambiguous = text.contains(": ") || text.ends_with([':', ' ']) || is_typed(text);
+    let ambiguous =
+        text.contains(": ") || text.ends_with([':', ' ']) || is_typed(text) || would_change(text);
 
     if plain && plain_start && !ambiguous {
         return text.to_owned();
@@ -121,6 +123,13 @@ mod tests {
 
         let printed = yaml(&tree);
         assert_eq!(printed, "a: \"one: # two\"\nb: x$$y\n$$c: -5\n");
+    }
+
+    #[test]
+    fn a_value_that_compose_would_spell_anew_has_quotes() {
+        let tree = parse("f", "[01234, 3.10, 1_000, 2024-01-02, 3.1]").unwrap();
+        let expected = "- \"01234\"\n- \"3.10\"\n- \"1_000\"\n- \"2024-01-02\"\n- 3.1\n";
+        assert_eq!(yaml(&tree), expected);
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! Health checks. A component cannot start other programs, so the common test commands are
+//! Health checks. The node checks a task from outside, so the common test commands are
 //! translated to requests that the node makes itself.
 mod http;
 mod shell;
@@ -60,7 +60,7 @@ pub fn health(
             Test::List(words) => words.join(" "),
         };
         let message = format!(
-            "unsupported health check '{shown}': a component cannot start other programs; use a check that minicloud performs itself: curl -f http://localhost/PATH, wget --spider http://localhost/PATH, nc -z localhost PORT or redis-cli ping"
+            "unsupported health check '{shown}': the node checks a task from outside; use a check that minicloud performs itself: curl -f http://localhost/PATH, wget --spider http://localhost/PATH, nc -z localhost PORT or redis-cli ping"
         );
         Error::at(&test.at, message)
     };

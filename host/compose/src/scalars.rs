@@ -24,6 +24,11 @@ pub fn respell(document: &mut Node) {
     }
 }
 
+/// Whether this text needs quotes to stay as it is.
+pub fn would_change(text: &str) -> bool {
+    respelled(text).is_some_and(|it| it != text)
+}
+
 fn respelled(text: &str) -> Option<String> {
     match text {
         "True" | "TRUE" | "False" | "FALSE" => Some(text.to_lowercase()),
@@ -39,7 +44,12 @@ fn respelled(text: &str) -> Option<String> {
 /// Only a day, or a time in UTC with whole seconds.
 fn date(text: &str) -> Option<String> {
     let shape = text.replace(|c: char| c.is_ascii_digit(), "0");
+    let is_in = |at: usize, last: &str| {
+        text.get(at..at + 2)
+            .is_some_and(|it| ("01"..=last).contains(&it))
+    };
     match shape.as_str() {
+        _ if !is_in(5, "12") || !is_in(8, "31") => None,
         "0000-00-00" => Some(format!("{text} 00:00:00 +0000 UTC")),
         "0000-00-00T00:00:00Z" => Some(format!("{} {} +0000 UTC", &text[..10], &text[11..19])),
         _ => None,
@@ -87,8 +97,7 @@ mod tests {
             assert_eq!(respelled(written).as_deref(), Some(read));
         }
 
-        let kept =
-            "yes tRue 0 -0 8000 0.0001 12345678901234567890 12e3456 _1 1.2.3 12:30 -inf ${A} 1é";
+        let kept = "yes tRue 0 -0 8000 0.0001 12345678901234567890 12e3456 _1 1.2.3 12:30 2024-13-45 -inf ${A} 1é";
         for text in kept.split(' ') {
             assert_eq!(respelled(text).as_deref().unwrap_or(text), text);
         }

@@ -146,7 +146,7 @@ fn other_commands_are_errors_with_a_position() {
         let error = shell(text).unwrap_err().to_string();
         assert!(
             error.starts_with("f.yml:7:13: unsupported health check '")
-                && error.contains("a component cannot start other programs"),
+                && error.contains("the node checks a task from outside"),
             "{text}: {error}"
         );
     }

@@ -20,7 +20,7 @@ pub struct WatchModel {
     /// The file or folder to watch.
     pub path: Option<String>,
     /// `rebuild`, or `restart`, which replaces the tasks without a build. `sync`, `sync+restart` and
-    /// `sync+exec` rebuild too, because the files of a task cannot change.
+    /// `sync+exec` rebuild too, because minicloud copies no files into a running task.
     pub action: Option<String>,
     /// Patterns of files whose changes do not count.
     pub ignore: StringOrList,

@@ -301,8 +301,8 @@ pub enum FormatValue {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct HealthModel {
-    /// A command with `curl`, `wget`, `nc` or `redis-cli ping`, which becomes a request of the
-    /// node, or `[NONE]`. Other commands are an error. Without a test, that of the image applies.
+    /// `[NONE]`, or a command that the node can replace by a request of its own: `curl`, `wget`, `nc`, `pg_isready`,
+    /// `redis-cli ping`, or `python -c` with `urlopen`. Other commands are an error. Without a test, that of the image applies.
     pub test: Option<At<Test>>,
     /// As `--health-interval`.
     pub interval: Option<Milliseconds>,
