@@ -71,9 +71,7 @@ async fn guests_of_both_versions_read_secrets_and_configs() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_large_config_is_read_completely() {
     let node = Node::new();
-    let text: String = (0..100_000)
-        .map(|number| format!("{number:09}\n"))
-        .collect();
+    let text: String = (0..1000).map(|number| format!("{number:0999}\n")).collect();
 
     for guest in [CLI2, CLI3] {
         let large = GuestFile {
@@ -83,8 +81,7 @@ async fn a_large_config_is_read_completely() {
         };
         let task = run(&node, guest, &["cat", "/large"], vec![large]).await;
         let lines = task.log.lines();
-        assert_eq!(lines.len(), 100_000, "{guest}");
-        assert_eq!(lines.last().unwrap(), "000099999", "{guest}");
+        assert!(lines.iter().eq(text.lines()), "{guest}");
     }
 }
 

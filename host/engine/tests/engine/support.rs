@@ -4,7 +4,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::os::unix::fs::MetadataExt;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full};
@@ -21,6 +21,8 @@ use minicloud_engine::{
 use minicloud_net::{Connection, NoUplink, Switch, TaskNet};
 use sha2::Digest as _;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
+
+use crate::deadline::Deadline;
 
 /// The longest time that a test waits for anything.
 pub const TIMEOUT: Duration = Duration::from_secs(20);
@@ -340,19 +342,22 @@ impl HttpClient {
     }
 }
 
-/// Waits for a future, and panics after `TIMEOUT`.
+/// Waits for a future, and panics after `TIMEOUT`. That passes more slowly on a busy machine.
 pub async fn in_time<T>(what: &str, future: impl Future<Output = T>) -> T {
-    match tokio::time::timeout(TIMEOUT, future).await {
-        Ok(output) => output,
-        Err(_) => panic!("waited {TIMEOUT:?} for {what}"),
+    let (mut future, mut deadline) = (std::pin::pin!(future), Deadline::after(TIMEOUT));
+    loop {
+        match tokio::time::timeout(Duration::from_secs(1), &mut future).await {
+            Ok(output) => return output,
+            Err(_) => assert!(!deadline.has_passed(), "waited {TIMEOUT:?} for {what}"),
+        }
     }
 }
 
 /// Waits for a condition by testing it again and again, and panics after `TIMEOUT`.
 pub async fn eventually(what: &str, condition: impl Fn() -> bool) {
-    let deadline = Instant::now() + TIMEOUT;
+    let mut deadline = Deadline::after(TIMEOUT);
     while !condition() {
-        assert!(Instant::now() < deadline, "waited {TIMEOUT:?} for {what}");
+        assert!(!deadline.has_passed(), "waited {TIMEOUT:?} for {what}");
         tokio::time::sleep(Duration::from_millis(2)).await;
     }
 }
