@@ -6,9 +6,6 @@
 mod cache;
 mod commands;
 mod components;
-#[expect(dead_code, reason = "only the tests on clusters wait for channels")]
-#[path = "../../../../tests/e2e/support/deadline.rs"]
-mod deadline;
 mod dockercoins;
 mod draining;
 mod exceptions;

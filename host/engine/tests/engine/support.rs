@@ -1,4 +1,8 @@
 //! A node for tests: an engine, a switch, and the routes that a cluster would send.
+#[expect(dead_code, reason = "only the tests on clusters wait for channels")]
+#[path = "../../../../tests/e2e/support/deadline.rs"]
+mod deadline;
+
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::os::unix::fs::MetadataExt;
@@ -22,7 +26,7 @@ use minicloud_net::{Connection, NoUplink, Switch, TaskNet};
 use sha2::Digest as _;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
-use crate::deadline::Deadline;
+use deadline::Deadline;
 
 /// The longest time that a test waits for anything.
 pub const TIMEOUT: Duration = Duration::from_secs(20);
