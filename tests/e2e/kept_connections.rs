@@ -2,6 +2,7 @@
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::{Mutex, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -10,6 +11,9 @@ use rustix::process::{Resource, getrlimit, setrlimit};
 use crate::support::{Cluster, Node, TIMEOUT, guest, quote, wait_for, wait_until};
 
 const PORT: u16 = 8002;
+
+/// Each of these tests keeps a core busy. Together, they would starve each other on a small machine.
+static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
 
 struct Client(BufReader<TcpStream>);
 
@@ -29,6 +33,7 @@ fn load_with_1000_connections(image: &str) {
     const CONNECTIONS_OF_EACH: usize = 125;
     const DURATION: Duration = Duration::from_secs(8);
 
+    let _turn = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
     let mut limit = getrlimit(Resource::Nofile);
     limit.current = limit.maximum;
     setrlimit(Resource::Nofile, limit).unwrap();
@@ -76,6 +81,7 @@ fn no_request_to_a_0_2_service_fails_during_an_update_a_drain_and_a_scale_down()
 fn change_under_load(image: &str) {
     const CLIENTS: usize = 16;
 
+    let _turn = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
     let cluster = Cluster::with_workers(1);
     let manager = &cluster.nodes[0];
     manager.ok(&format!(
