@@ -81,7 +81,7 @@ fn a_service_has_the_home_the_env_file_and_the_health_check_of_its_dockerfile() 
     // Here, the node creates the volume.
     shop.write(
         "compose.yml",
-        "services: {web: {image: shop-web, volumes: [/own], healthcheck: {disable: true}}}",
+        "services: {web: {image: shop-web, volumes: [/own], healthcheck: {disable: true}, x-minicloud: {share_volumes: true}}}",
     );
     shop.ok("compose up -d");
     shop.ok("compose exec web touch /own/of-service");
