@@ -120,11 +120,16 @@ def check_upload():
 
 
 def check_streamed_request():
-    """The second line is sent only after the first one has come back."""
+    """ASGI echoes the first line before the second one is sent. WSGI gets the request when its body is complete."""
     connection = connect()
     connection.putrequest("POST", "/echo")
     connection.putheader("Transfer-Encoding", "chunked")
     connection.endheaders(b"4\r\none\n\r\n")
+    if options.kind == "wsgi":
+        connection.send(b"4\r\ntwo\n\r\n0\r\n\r\n")
+        equal(connection.getresponse().read(), b"one\ntwo\n")
+        return
+
     response = connection.getresponse()
     equal(response.read(4), b"one\n")
 
