@@ -16,6 +16,7 @@ use super::Evaluator;
 use super::tools::Place;
 use crate::programs::sandbox::Files;
 use crate::programs::tree::{Entry, Tree};
+pub use command::variables_of;
 use command::{Build, Command, Verb};
 use packages::Target;
 

@@ -168,7 +168,7 @@ impl Tools<'_, '_, '_> {
         for (name, value) in &program.env {
             if place == tools::Place::Machine
                 && step_variables::is_harmful(name, value)
-                && let Some(obstacle) = tool_settings::of_dropped_variable(&program.args[0], name)
+                && let Some(obstacle) = tool_settings::of_dropped_variable(name, value)
             {
                 self.evaluator.refuse(&obstacle);
             }

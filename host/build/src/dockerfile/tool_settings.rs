@@ -6,55 +6,71 @@ use minicloud_keys::{Obstacle, Table, Verdict};
 const GO: Table = Table::new("go", include_str!("go.keys"));
 const POETRY: Table = Table::new("poetry", include_str!("poetry.keys"));
 const NPM_KEYS: &str = include_str!("npm.keys");
-const NPM_VARIABLE_PREFIX: &str = "npm_config_";
+/// The prefixes of the variables from which each tool reads its settings, in lower case.
+const VARIABLE_PREFIXES: [(&str, &str); 3] = [
+    ("npm", "npm_config_"),
+    ("pnpm", "pnpm_config_"),
+    ("yarn", "yarn_"),
+];
+/// Dockerfiles use it to name a release. Yarn does not read it.
+const YARN_VERSION: &str = "YARN_VERSION";
 
 /// Returns the obstacles of `TOOL config WORDS`, or of `go env -w WORDS`. `None` if the command is not understood.
 pub fn of_command(tool: &str, words: &[&str]) -> Option<Vec<Obstacle>> {
     let mut operands = words.to_vec();
     operands.retain(|word| !word.starts_with('-'));
-    let is_assignment = |word: &&str| word.contains('=');
-    let names = |words: &[&str]| Vec::from_iter(words.iter().map(|it| name_of(it).to_owned()));
 
-    let keys = match (tool, &operands[..]) {
-        ("go", pairs) if pairs.iter().all(is_assignment) => names(pairs),
-        ("go", _) => return None,
+    let settings = match (tool, &operands[..]) {
+        ("go", words) => assignments(words)?,
         ("poetry", _) if words.contains(&"--list") || words.contains(&"--unset") => Vec::new(),
-        ("poetry", [key, _, ..]) => names(&[key]),
+        ("poetry", [key, value, ..]) => vec![(*key, *value)],
         ("poetry", _) => return None,
         (_, ["list" | "ls" | "delete" | "rm" | "unset", ..]) => Vec::new(),
-        (_, ["set", pairs @ ..]) if pairs.iter().all(is_assignment) => names(pairs),
-        (_, ["set", key] | ["set", key, _]) => names(&[key]),
+        (_, ["set", key]) if !key.contains('=') => vec![(*key, "true")],
+        (_, ["set", key, value]) if !key.contains('=') => vec![(*key, *value)],
+        (_, ["set", words @ ..]) => assignments(words)?,
         _ => return None,
     };
 
-    let check = |key: &String| match tool {
+    let check = |(key, value): (&str, &str)| match tool {
         "go" => GO.check(key).err(),
         "poetry" => POETRY.check(key).err(),
-        _ => check_npm_key(tool, key, key),
+        _ => check_npm_key(tool, key, value, key),
     };
-    Some(keys.iter().filter_map(check).collect())
+    Some(settings.into_iter().filter_map(check).collect())
 }
 
-/// Returns the obstacle for a variable that a step of `tool` does not receive, if that changes a setting.
-pub fn of_dropped_variable(tool: &str, name: &str) -> Option<Obstacle> {
+/// Returns the obstacle for a variable that a step does not receive, if that changes a setting.
+pub fn of_dropped_variable(name: &str, value: &str) -> Option<Obstacle> {
+    if name == YARN_VERSION {
+        return None;
+    }
+
     let lowered = name.to_lowercase();
-    let key = lowered.strip_prefix(NPM_VARIABLE_PREFIX)?;
-    check_npm_key(tool, &key.replace('_', "-"), name)
+    let (tool, key) = VARIABLE_PREFIXES
+        .into_iter()
+        .find_map(|(tool, prefix)| Some((tool, lowered.strip_prefix(prefix)?)))?;
+    check_npm_key(tool, &key.replace('_', "-"), value, name)
 }
 
 /// The three tools spell the same keys in different ways.
-fn check_npm_key(tool: &str, key: &str, written: &str) -> Option<Obstacle> {
+fn check_npm_key(tool: &str, key: &str, value: &str, written: &str) -> Option<Obstacle> {
     let name = ["pnpm", "yarn"].into_iter().find(|it| *it == tool);
     let table = Table::new(name.unwrap_or("npm"), NPM_KEYS);
-    match table.verdict(&key.replace(['-', '_'], "").to_lowercase()) {
+    let plain = key.replace(['-', '_'], "").to_lowercase();
+    if let Verdict::Harmless(_) = table.verdict(&format!("{plain}={value}")) {
+        return None;
+    }
+
+    match table.verdict(&plain) {
         Verdict::Refused(remedy) => Some(table.refuse(key, written, remedy)),
         Verdict::Unknown => table.check(key).err(),
         Verdict::Honoured | Verdict::Harmless(_) => None,
     }
 }
 
-fn name_of(assignment: &str) -> &str {
-    assignment.split('=').next().unwrap_or(assignment)
+fn assignments<'a>(words: &[&'a str]) -> Option<Vec<(&'a str, &'a str)>> {
+    words.iter().map(|word| word.split_once('=')).collect()
 }
 
 #[cfg(test)]
@@ -80,7 +96,17 @@ mod tests {
                 "pnpm:node-linker",
             ),
             ("ENV NPM_CONFIG_BEFORE=2020\nRUN npm install", "npm:before"),
-            ("RUN go env -w GOPROXY=off GOFLAGS=-tags=a", "go:GOFLAGS"),
+            ("RUN npm config set strict-ssl true", "npm:strict-ssl"),
+            (
+                "ENV YARN_NODE_LINKER=pnp\nRUN yarn install",
+                "yarn:node-linker",
+            ),
+            (
+                "ENV PNPM_CONFIG_SHAMEFULLY_HOIST=true\nRUN pnpm install",
+                "pnpm:shamefully-hoist",
+            ),
+            ("RUN go env -w GOCACHE=/a GOFLAGS=-tags=a", "go:GOFLAGS"),
+            ("RUN go env -w GOPROXY=https://own,direct", "go:GOPROXY"),
             ("RUN go env -w GOPRIVATE=own.example", "go:GOPRIVATE"),
             (
                 "RUN poetry config http-basic.own a b",
@@ -95,9 +121,9 @@ mod tests {
             assert_eq!(of(lines, &options), "", "{lines}");
         }
 
-        let usual = "ENV NPM_CONFIG_PREFIX=/opt NPM_CONFIG_OMIT=dev\n\
+        let usual = "ENV NPM_CONFIG_PREFIX=/opt NPM_CONFIG_OMIT=dev PNPM_HOME=/pnpm YARN_VERSION=4 YARN_CACHE_FOLDER=/a\n\
             RUN npm config set fetch-retry-maxtimeout 600000 -g && yarn config set network-timeout 1 && npm install\n\
-            RUN go env -w GOPROXY=https://own,direct && poetry config virtualenvs.create false --local";
+            RUN npm config set strict-ssl false && go env -w GO111MODULE=on && poetry config virtualenvs.create false --local";
         assert_eq!(of(usual, &Options::default()), "");
         let printing = of("RUN rm -r $(npm config get cache)/app", &Options::default());
         assert!(printing.contains("npm config get cache"), "{printing}");

@@ -1,4 +1,6 @@
 //! Reads the command line of `go`. Only what is known to be harmless reaches the Go of this machine.
+use std::collections::BTreeMap;
+
 use minicloud_keys::Obstacle;
 use minicloud_shell::{Program, path};
 
@@ -26,6 +28,15 @@ const IGNORED_OPTIONS: [&str; 6] = [
 /// The same for the linker. The names of functions stay, for `minicloud profile`.
 const IGNORED_LINKER_SWITCHES: [&str; 4] = ["compressdwarf", "d", "s", "w"];
 const IGNORED_LINKER_OPTIONS: [&str; 4] = ["buildid", "extld", "extldflags", "linkmode"];
+const PASSED_VARIABLES: [&str; 7] = [
+    "GOEXPERIMENT",
+    "GOINSECURE",
+    "GONOPROXY",
+    "GONOSUMDB",
+    "GOPRIVATE",
+    "GOPROXY",
+    "GOSUMDB",
+];
 
 pub enum Command {
     Nothing,
@@ -57,9 +68,17 @@ pub struct Build {
     pub tags: Vec<String>,
     pub flags: Vec<String>,
     pub has_cgo: bool,
-    pub experiments: Option<String>,
+    /// The variables of its stage that Go receives.
+    pub variables: BTreeMap<String, String>,
     /// The number of words of `go run` before those for its program.
     pub own_words: usize,
+}
+
+/// Returns the variables of a step that choose the experiments, the source of the modules, and how those are checked.
+pub fn variables_of(program: &Program) -> BTreeMap<String, String> {
+    let mut variables = program.env.clone();
+    variables.retain(|name, _| PASSED_VARIABLES.contains(&name.as_str()));
+    variables
 }
 
 impl Command {
@@ -123,7 +142,7 @@ impl Build {
             verb,
             folder: program.folder.clone(),
             has_cgo: variable("CGO_ENABLED") != Some("0"),
-            experiments: variable("GOEXPERIMENT").map(str::to_owned),
+            variables: variables_of(program),
             ..Build::default()
         };
 

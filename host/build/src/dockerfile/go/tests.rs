@@ -78,6 +78,17 @@ fn a_program_gets_the_path_that_go_would_give_it() {
 }
 
 #[test]
+fn go_receives_the_source_of_the_modules_and_no_program() {
+    let lines = "ENV GOPRIVATE=own.example GOAUTH=sh CC=sh\nRUN GOPROXY=off go build";
+    let recipe = evaluate(lines, &Options::default());
+    let variables = recipe.compilations[0].build.variables.iter();
+    assert_eq!(
+        Vec::from_iter(variables.map(|(name, value)| format!("{name}={value}"))),
+        ["GOPRIVATE=own.example", "GOPROXY=off"]
+    );
+}
+
+#[test]
 fn only_harmless_flags_reach_go() {
     let usual = r#"RUN GOFLAGS=-mod=vendor go build -a -installsuffix cgo -tags 'a b' \
         -ldflags="-w -extldflags '-static' -X 'main.v=1 2' -X=main.w=it's""#;

@@ -13,6 +13,7 @@ use tempfile::TempDir;
 
 use super::managers;
 use crate::cache::Work;
+use crate::dockerfile::go::variables_of;
 use crate::dockerfile::step_variables::{self, Inheritance};
 use crate::dockerfile::tools::{Place, Runner};
 use crate::programs::tree::{Tree, on_disk};
@@ -117,7 +118,11 @@ impl<'a> Steps<'a> {
 
         let (tool, args) = (&program.args[0], &program.args[1..]);
         let has_succeeded = match tool.as_str() {
-            "go" => succeeds(go::command("go", args, &folder, &root), &folder, "Go")?,
+            "go" => {
+                let mut command = go::command("go", args, &folder, &root);
+                command.envs(variables_of(program));
+                succeeds(command, &folder, "Go")?
+            }
             _ => self.package_manager(program, &folder, &root)?,
         };
         *tree = Tree::scan(&root).context("cannot read the files of the step")?;

@@ -110,7 +110,7 @@ pub fn compile(
     let input = prepare().with_context(|| format!("cannot write to {}", work.folder.display()))?;
 
     let mut builder = command(tools.folder.join(ADAPTER.script), &[""; 0], &folder, &root);
-    builder.envs(build.experiments.iter().map(|it| ("GOEXPERIMENT", it)));
+    builder.envs(&build.variables);
     let ran = builder.stdin(input).stderr(Stdio::inherit()).output();
     let ran = ran.context("cannot start the build for Go")?;
     let report: Report = serde_json::from_slice(&ran.stdout)
