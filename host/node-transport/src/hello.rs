@@ -190,7 +190,7 @@ impl Local {
             missed_recovery(node, peer)
         } else {
             format!(
-                "the clusters of node {node} and node {peer} were recovered separately: remove the data directory of one of them and join it to the other cluster"
+                "the clusters of node {node} and node {peer} were recovered separately: remove everything except 'volumes' from the data directory of one of them, and join it to the other cluster"
             )
         };
         Err(Refusal {
