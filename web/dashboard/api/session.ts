@@ -5,7 +5,7 @@
  */
 
 import { createStore } from "../hooks/store";
-import { READ_TIMEOUT_MS, RECONNECT_DELAY_MS } from "../limits";
+import { ACTION_TIMEOUT_MS, READ_TIMEOUT_MS, RECONNECT_DELAY_MS } from "../limits";
 
 const KEY = "minicloud-session";
 const SIGN_IN_PATH = "/v1/dashboard/signin";
@@ -76,7 +76,8 @@ async function exchange(code: string): Promise<{ value: string } | "refused" | "
     const response = await fetch(SESSION_PATH, {
       method: "POST",
       headers,
-      signal: AbortSignal.timeout(READ_TIMEOUT_MS),
+      // A code works once, so giving up on a slow node would waste it.
+      signal: AbortSignal.timeout(ACTION_TIMEOUT_MS),
     });
     if (!response.ok) return response.status >= 500 ? "unavailable" : "refused";
 
