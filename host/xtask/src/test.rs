@@ -20,6 +20,13 @@ use crate::{lints, platforms, projects, run};
 const TEST_THREADS_MIN: usize = 6;
 /// The program with the tests on real clusters.
 const END_TO_END: &str = "e2e";
+/// The tests on clusters that depend on how long a request takes, which tests that compile beside them would distort.
+/// They run first, one for each core.
+const TIMED: [&str; 3] = [
+    "automation::autoscale::",
+    "watching::browser::",
+    "watching::why::",
+];
 /// Names the binary for the tests on clusters.
 const PROGRAM_VARIABLE: &str = "MINICLOUD_TEST_PROGRAM";
 /// The program that measures the CPU time of tasks, and so runs alone.
@@ -147,9 +154,12 @@ fn guest_programs() -> anyhow::Result<Vec<TestProgram>> {
     Ok([test_programs::build("guests", &GUESTS)?, sqlite].concat())
 }
 
+fn cores() -> usize {
+    available_parallelism().map_or(1, NonZero::get)
+}
+
 fn threads_option() -> String {
-    let cores = available_parallelism().map_or(1, NonZero::get);
-    format!("--test-threads={}", cores.max(TEST_THREADS_MIN))
+    format!("--test-threads={}", cores().max(TEST_THREADS_MIN))
 }
 
 /// Runs programs that need no cluster in the same order as the whole suite. All at once, they would miss
@@ -191,7 +201,7 @@ fn in_real_time(report: &Report, programs: &[TestProgram]) -> anyhow::Result<()>
 fn on_clusters(report: &Report, program: &TestProgram, skipped: &[&str]) -> anyhow::Result<()> {
     let threads = threads_option();
     let mut options = vec![threads.as_str()];
-    for name in skipped {
+    for name in skipped.iter().chain(&TIMED) {
         let exists = !program.list(&[name])?.is_empty();
         ensure!(
             exists,
@@ -199,6 +209,10 @@ fn on_clusters(report: &Report, program: &TestProgram, skipped: &[&str]) -> anyh
         );
         options.extend(["--skip", name]);
     }
+
+    let few = format!("--test-threads={}", cores());
+    let timed = || program.run(&[&[few.as_str()][..], &TIMED].concat(), Shown::Progress);
+    report.add(report.step("timed tests on clusters", timed)?);
 
     let run = || program.run(&options, Shown::Progress);
     report.add(report.step("tests on clusters", run)?);
