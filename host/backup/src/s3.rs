@@ -22,7 +22,6 @@ pub use patience::{through_outages, while_busy};
 
 /// How long a request that has failed is repeated.
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub enum Retries {
     /// For callers that repeat their whole work, and report each failure.
     Seconds,

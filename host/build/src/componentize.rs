@@ -15,7 +15,6 @@ const WORLD: &str = "wit/world.wit";
 
 /// The names of the interfaces that a component imports and exports.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct World {
     pub imports: Vec<String>,
     pub exports: Vec<String>,

@@ -10,7 +10,6 @@ pub(crate) const SKIP: &str = "'skip' in x-minicloud, or --skip";
 const NAMES_MAX: usize = 8;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Findings {
     /// Each is one line with its remedy.
     pub obstacles: Vec<String>,

@@ -5,7 +5,6 @@ use std::path::PathBuf;
 use crate::programs::start::Start;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Options {
     /// The values of `ARG`. Build tools get them as environment variables.
     pub args: BTreeMap<String, String>,
@@ -19,7 +18,6 @@ pub struct Options {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Dockerfile {
     /// The file of this name in the project, if there is one.
     #[default]

@@ -30,7 +30,6 @@ pub struct Plan {
 
 /// What a Dockerfile says about the tasks of its image.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Following<'a> {
     pub file: &'a str,
     pub folder: &'a str,

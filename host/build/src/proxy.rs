@@ -4,7 +4,6 @@ mod caddy;
 use std::collections::BTreeSet;
 
 #[derive(Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Proxy {
     /// The setting for each path that leads to a service.
     routes: Vec<String>,

@@ -1,7 +1,6 @@
 //! The components that this binary contains in compressed form. `build.rs` generates the lists.
 use minicloud_core::spec::Digest;
 
-#[non_exhaustive]
 pub struct Bundled {
     pub name: &'static str,
     /// The default settings of the image, as TOML.

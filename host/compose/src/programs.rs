@@ -27,7 +27,6 @@ pub const KEYS: [(&str, &str); 9] = [
 ];
 
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct ProgramKeys {
     pub entrypoint: Option<At<Vec<String>>>,
     pub working_dir: Option<At<String>>,

@@ -32,7 +32,6 @@ pub use sso::{Identity, Provider, Sso, SsoCommand, SsoRule};
 /// A person or a program that uses the API over the network.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct User {
     pub id: UserId,
     pub name: String,
@@ -50,7 +49,6 @@ pub struct User {
 
 /// A login token that was not used yet.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct PendingLogin {
     pub secret_hash: [u8; 32],
     pub expires_at: Timestamp,
@@ -58,7 +56,6 @@ pub struct PendingLogin {
 
 /// Signs the certificates of users. Nodes do not accept them from their peers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct UserAuthority {
     /// In PEM format, like the key.
     pub certificate: String,
@@ -67,7 +64,6 @@ pub struct UserAuthority {
 
 /// These commands need the cluster version 0.4, and those after `Audit` need 0.5.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum AccessCommand {
     /// Does nothing if the cluster has an authority.
     CreateAuthority(UserAuthority),

@@ -30,7 +30,6 @@ pub use runs::{Run, RunCause, RunState, RunStep, Runs, RunsChange, Trigger};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Automation {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub autoscale: Option<Autoscale>,
@@ -47,7 +46,6 @@ pub struct Automation {
 /// The bounds of the number of replicas. A service with 0 replicas is stopped, and stays so.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[non_exhaustive]
 pub struct Autoscale {
     pub min: u32,
     pub max: u32,
@@ -60,7 +58,6 @@ pub struct Autoscale {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Schedule {
     /// As in a crontab, such as `*/5 * * * *`.
     pub expression: String,
@@ -91,7 +88,6 @@ pub struct Schedule {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "lowercase")]
 #[strum(serialize_all = "lowercase")]
-#[non_exhaustive]
 pub enum Overlap {
     #[default]
     Skip,
@@ -105,7 +101,6 @@ pub enum Overlap {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Sizing {
     pub at: Timestamp,
     pub reason: String,
@@ -117,7 +112,6 @@ pub struct Sizing {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Rebalancing {
     pub is_automatic: bool,
     /// How long a node must have been up before tasks move to it.
@@ -127,7 +121,6 @@ pub struct Rebalancing {
 
 /// The commands of this module. They need the cluster version 0.4.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum AutomationCommand {
     /// A decision of the autoscaler. It is rejected unless the service still has `replicas`.
     Size {

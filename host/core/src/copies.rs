@@ -31,7 +31,6 @@ pub const EXTERNAL_LABEL: &str = "minicloud.compose.external";
 
 /// Why the leading copy cannot store a change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum DiskFault {
     Full,
     /// A write or a sync has failed for another reason. Data may be lost.
@@ -40,7 +39,6 @@ pub enum DiskFault {
 
 /// The commands for the copies and the data of volumes. They need the cluster version 0.4.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum CopiesCommand {
     Configure {
         volume: VolumeId,
@@ -87,7 +85,6 @@ pub enum CopiesCommand {
 
 /// A step for a volume. Precondition: its [`CopySet`] is at `version`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Proposal {
     pub volume: VolumeId,
     pub version: u64,

@@ -32,7 +32,6 @@ pub const STACK_LABEL: &str = "com.docker.stack.namespace";
 /// One deployment of a stack, from its start until it leaves the history.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Deployment {
     pub id: DeploymentId,
     pub stack: String,
@@ -73,7 +72,6 @@ pub struct Deployment {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum DeploymentKind {
     /// Runs awaited jobs again, and is taken back if it fails.
     #[default]
@@ -91,7 +89,6 @@ pub enum DeploymentKind {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "lowercase")]
-#[non_exhaustive]
 pub enum DeploymentState {
     #[default]
     Running,
@@ -111,7 +108,6 @@ pub enum DeploymentState {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default)]
-#[non_exhaustive]
 pub struct DeploymentOrigin {
     /// As in the audit log.
     pub user: String,
@@ -126,7 +122,6 @@ pub struct DeploymentOrigin {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default)]
-#[non_exhaustive]
 pub struct DeploymentSnapshot {
     pub volume: String,
     /// `VOLUME@NAME`, as soon as the snapshot is complete.
@@ -136,7 +131,6 @@ pub struct DeploymentSnapshot {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default)]
-#[non_exhaustive]
 pub struct DeploymentFailure {
     /// One line for each service that has failed, or for another cause.
     pub causes: Vec<String>,
@@ -149,7 +143,6 @@ pub struct DeploymentFailure {
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum DeploymentCommand {
     /// Is rejected as stale while the stack has another deployment. A repetition with the same id does nothing.
     Begin(Box<Deployment>),

@@ -35,7 +35,6 @@ const CUSTOM_SECTION: u8 = 0;
 
 /// An image, taken apart.
 #[derive(Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Sections<'a> {
     /// The component without these sections, in pieces.
     pub code: Vec<&'a [u8]>,

@@ -19,7 +19,6 @@ pub mod egress;
 pub mod erased;
 pub mod event;
 pub mod external;
-mod filled;
 pub mod http_table;
 pub mod id;
 pub mod image_sections;

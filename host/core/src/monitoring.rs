@@ -18,7 +18,6 @@ use crate::time::Timestamp;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default)]
-#[non_exhaustive]
 pub struct MonitoringSettings {
     /// The base URL of a collector that accepts OTLP over HTTP.
     pub otlp_endpoint: Option<String>,
@@ -34,7 +33,6 @@ pub struct MonitoringSettings {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default)]
-#[non_exhaustive]
 pub struct MonitoringChange {
     pub otlp_endpoint: Option<String>,
     pub traces_per_second: Option<u32>,
@@ -43,7 +41,6 @@ pub struct MonitoringChange {
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Webhook {
     /// The scheme, host and port of the URL. Its path is often a password.
     pub origin: String,
@@ -54,7 +51,6 @@ pub struct Webhook {
 
 /// Identifies a problem.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Alert {
     /// For example `node_down`.
     pub kind: String,
@@ -65,7 +61,6 @@ pub struct Alert {
 
 /// A login link of the dashboard, and after its use the session. A visitor of private routes has a session too.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Session {
     pub id: SessionId,
     /// The user and the generation of the logins. `None` for the owner of a manager's socket.
@@ -88,7 +83,6 @@ pub struct Session {
 
 /// These commands need the cluster version 0.4.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum MonitoringCommand {
     Configure(MonitoringChange),
     /// A new webhook receives all current problems.

@@ -19,7 +19,6 @@ const FILE_BYTES_PER_BYTE: usize = 4;
 
 /// Why a text is not valid PEM. The caller must name the file.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum PemError {
     #[error("line {0} is damaged or not in PEM format: copy the file again")]
     Damaged(usize),

@@ -60,7 +60,6 @@ pub const HOST_SEPARATOR: &str = "--";
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Preview {
     pub id: PreviewId,
     /// `ORIGIN-NAME`
@@ -98,7 +97,6 @@ pub struct Preview {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "lowercase")]
-#[non_exhaustive]
 pub enum PreviewState {
     #[default]
     Open,
@@ -116,7 +114,6 @@ pub enum PreviewState {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[non_exhaustive]
 pub struct VolumeClone {
     pub source: String,
     pub target: String,
@@ -127,7 +124,6 @@ pub struct VolumeClone {
 
 /// Creates or updates a preview.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct PreviewUpdate {
     /// The new row, with `waiting`. Precondition: the current row has its revision, or there is none and that is 0.
     pub preview: Preview,
@@ -138,7 +134,6 @@ pub struct PreviewUpdate {
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum PreviewCommand {
     Deploy(Box<PreviewUpdate>),
     /// The leader has done what [`PreviewStep`] has asked for at this revision.
@@ -173,7 +168,6 @@ pub enum PreviewCommand {
 
 /// What the leader must do next for a preview.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum PreviewStep {
     Wait,
     Clone(VolumeClone),

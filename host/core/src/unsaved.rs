@@ -14,7 +14,6 @@ const PATH_CHARS_MAX: usize = 200;
 
 /// A database, or a folder with uploads.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub struct Unsaved {
     pub path: String,
     /// A sentence without its capital letter and its end.

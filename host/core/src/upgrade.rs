@@ -24,7 +24,6 @@ use crate::time::Timestamp;
 pub use plan::{Action, next};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Upgrade {
     /// Random. It distinguishes two attempts with the same program.
     pub id: u64,
@@ -48,7 +47,6 @@ pub struct Upgrade {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[cfg_attr(feature = "openapi", schema(as = UpgradePhase))]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum Phase {
     /// The nodes fetch the program, and check that it starts on their machine.
     #[default]
@@ -64,7 +62,6 @@ pub enum Phase {
 
 /// The one node that is being restarted.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Step {
     pub node: NodeId,
     /// If the node is drained for the step, the availability that it had before.
@@ -76,7 +73,6 @@ pub struct Step {
 /// What a node reports about one upgrade.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct ProgramStatus {
     /// Whether it has the file, and has not made it its program for good.
     pub has_program: bool,
@@ -92,7 +88,6 @@ pub struct ProgramStatus {
 
 /// Each order can be repeated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Order {
     Fetch,
     /// Restart with the program, as a trial.

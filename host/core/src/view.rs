@@ -47,7 +47,6 @@ pub struct NodeView {
 
 /// A volume that has roles for its copies, one of which is on this node.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct HeldVolume {
     pub id: VolumeId,
     pub size_bytes: Option<u64>,

@@ -28,7 +28,6 @@ pub const SUBCOMMAND: &str = "daemon";
 
 /// Which node to run, and how it starts.
 #[derive(Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct DaemonRequest {
     pub data_dir: PathBuf,
     pub start: Start,

@@ -24,7 +24,6 @@ pub const SERVICE_ERROR: &str = "start-error";
 
 /// A start that a user has asked for has failed, or there is no node. systemd must not repeat it.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct RequestFailed;
 
 /// Runs the hidden subcommand [`SERVICE_SUBCOMMAND`].

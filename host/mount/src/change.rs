@@ -6,7 +6,6 @@ use crate::{Effect, Entry, Grant, Need, Recorder, Recording};
 
 /// Permits one change. Keep it until the change is done, and drop it if the change has no effect.
 #[must_use]
-#[non_exhaustive]
 pub struct Change<'a> {
     recording: Option<Box<dyn Recording + 'a>>,
     _grant: Option<Grant<'a>>,

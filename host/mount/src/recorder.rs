@@ -61,7 +61,6 @@ pub trait Recording {
 
 /// What a change needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Need {
     Nothing,
     /// A new name in a folder.
@@ -73,7 +72,6 @@ pub type Entry<'a> = (&'a File, &'a str);
 
 /// What a change has done.
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub enum Effect<'a> {
     /// Without an offset, the bytes were appended.
     Wrote {

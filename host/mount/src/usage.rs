@@ -48,7 +48,6 @@ pub struct Grant<'a> {
 
 /// Why a folder may not grow. The text follows the name of the folder.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum NoRoom {
     #[error("would exceed its size limit; mount it with a larger 'size='")]
     Full,

@@ -59,7 +59,6 @@ struct Inner {
 
 /// The requests that one [`Meter`] counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Flow {
     /// As the tasks of a service answer them, from other tasks and from routes.
     Served(ServiceId),
@@ -78,7 +77,6 @@ pub enum Flow {
 
 /// How a connection has reached its task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Entrance {
     Network,
     Route,

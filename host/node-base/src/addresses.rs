@@ -41,7 +41,6 @@ pub enum DnsListen {
 /// Where the node serves `/metrics`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum MetricsListen {
     /// [`MetricsListen::PORT`] on a loopback address.
     #[default]

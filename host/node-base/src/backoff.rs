@@ -3,7 +3,6 @@ use std::time::Duration;
 
 /// The delays before the next attempts. Each one is twice as long as the one before it, up to a
 /// maximum.
-#[non_exhaustive]
 pub struct Backoff {
     first: Duration,
     max: Duration,

@@ -13,11 +13,9 @@ use tokio_util::sync::CancellationToken;
 
 /// A limit for connections. Clones share the same limit.
 #[derive(Clone)]
-#[non_exhaustive]
 pub struct ClientLimit(Arc<Mutex<Table>>);
 
 /// The permission to keep one connection open, until it is dropped or revoked.
-#[non_exhaustive]
 pub struct Permit {
     limit: ClientLimit,
     client: IpAddr,

@@ -9,7 +9,6 @@ use crate::limits::{KEPT_STATE_LIFETIME, KEPT_STATES_MAX, RECENT_ROWS_MIN, RECEN
 
 /// The states share their rows, so each one costs only the rows that its entry has changed.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct RecentStates {
     /// From the oldest to the newest, each with the number of rows that it costs.
     states: VecDeque<(ClusterState, usize)>,

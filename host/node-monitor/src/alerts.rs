@@ -5,7 +5,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use minicloud_client::types::Problem;
-use minicloud_core::filled;
 use minicloud_core::limits::ALERTS_MAX;
 use minicloud_core::monitoring::Alert;
 use minicloud_core::time::Timestamp;
@@ -20,7 +19,6 @@ pub struct Pending(BTreeMap<Alert, Timestamp>);
 
 /// A message for the webhook.
 #[derive(Debug, PartialEq)]
-#[non_exhaustive]
 pub struct Notice {
     pub alert: Alert,
     /// `None` if the problem is over.
@@ -123,11 +121,12 @@ fn needs_a_person(kind: &str) -> bool {
 }
 
 fn alert_of(problem: &Problem) -> Alert {
-    filled!(Alert {
+    Alert {
         kind: problem.kind.clone(),
         subject: problem.subject.clone(),
         name: problem.name.clone(),
-    })
+        ..Alert::default()
+    }
 }
 
 #[cfg(test)]
@@ -138,10 +137,9 @@ mod tests {
     fn messages(kind: &str, during: impl Fn(u64) -> bool) -> Vec<(u64, bool)> {
         let (mut pending, mut known, mut sent) = (Pending::default(), BTreeSet::new(), Vec::new());
         for second in (0..100).step_by(2) {
-            let problems = Vec::from_iter(during(second).then(|| {
-                filled!(Problem {
-                    kind: kind.to_owned()
-                })
+            let problems = Vec::from_iter(during(second).then(|| Problem {
+                kind: kind.to_owned(),
+                ..Problem::default()
             }));
             for notice in pending.due(
                 problems,
@@ -177,9 +175,10 @@ mod tests {
 
     #[test]
     fn a_task_cannot_mention_anyone() {
-        let problem = filled!(Problem {
-            summary: "<!channel> @all".to_owned()
-        });
+        let problem = Problem {
+            summary: "<!channel> @all".to_owned(),
+            ..Problem::default()
+        };
         let notice = Notice {
             alert: alert_of(&problem),
             problem: Some(problem),

@@ -34,7 +34,6 @@ pub struct Trial {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Verdict {
     Approve,
     /// The text has the figures.
@@ -143,7 +142,6 @@ fn slower_than(counts: &Counts, bound: f64) -> u64 {
 
 #[cfg(test)]
 mod tests {
-    use minicloud_core::filled;
     use minicloud_net::monitor::Meter;
 
     use super::*;
@@ -156,10 +154,11 @@ mod tests {
     }
 
     fn judged(new: &Counts, old: &Counts) -> String {
-        let limits = filled!(Automation {
+        let limits = Automation {
             update_max_error_ppm: Some(10_000),
-            update_max_latency_ms: Some(100)
-        });
+            update_max_latency_ms: Some(100),
+            ..Automation::default()
+        };
         failure(&limits, new, old, BAD_ANSWERS_MIN).unwrap_or_default()
     }
 

@@ -26,7 +26,6 @@ use std::sync::Arc;
 
 use minicloud_client::types::{Explanation, Problem, Severity};
 use minicloud_core::command::Rejection;
-use minicloud_core::filled;
 use minicloud_core::id::{NodeId, ServiceId};
 use minicloud_core::monitoring::Alert;
 use minicloud_core::state::ClusterState;
@@ -37,7 +36,6 @@ use crate::text::span;
 
 /// What a manager knows at one moment.
 #[derive(Default)]
-#[non_exhaustive]
 pub struct Situation {
     pub state: ClusterState,
     pub now: Timestamp,
@@ -220,13 +218,14 @@ impl Situation {
             }
         }
 
-        filled!(Explanation {
+        Explanation {
             subject: subject.to_owned(),
             name: name.to_owned(),
             severity,
             sentences,
-            advice
-        })
+            advice,
+            ..Explanation::default()
+        }
     }
 
     /// For example `3 minutes`.
@@ -255,13 +254,14 @@ impl Finding {
     }
 
     fn about(self, subject: &str, name: String) -> Problem {
-        filled!(Problem {
+        Problem {
             severity: self.severity,
             kind: self.kind.to_string(),
             subject: subject.to_owned(),
             name,
             summary: self.summary,
             advice: self.advice,
-        })
+            ..Problem::default()
+        }
     }
 }

@@ -8,7 +8,6 @@ mod simulation;
 use std::collections::{BTreeMap, BTreeSet};
 
 use minicloud_client::types::{Forecast, Outage, TaskMove, VolumeMove};
-use minicloud_core::filled;
 use minicloud_core::id::NodeId;
 use minicloud_core::state::{ClusterState, Service, Slot, Task};
 use minicloud_core::time::Timestamp;
@@ -92,11 +91,12 @@ fn compare_tasks(
     for (slot, task) in &old {
         match new.get(slot) {
             Some(next) if next.node == task.node => {}
-            Some(next) => forecast.moves.push(filled!(TaskMove {
+            Some(next) => forecast.moves.push(TaskMove {
                 task: before.task_name(task),
                 from: node_name(before, task.node.unwrap_or_default()),
                 to: node_name(after, next.node.unwrap_or_default()),
-            })),
+                ..TaskMove::default()
+            }),
             // A global service just has one task less.
             None if matches!(slot, Slot::Node(_)) && !new.is_empty() => {}
             None => down.push(*task),
@@ -179,11 +179,12 @@ fn compare_volumes(before: &ClusterState, after: &ClusterState, forecast: &mut F
             continue;
         }
         if let Some((from, to)) = old.node.zip(new.node).filter(|(from, to)| from != to) {
-            forecast.volume_moves.push(filled!(VolumeMove {
+            forecast.volume_moves.push(VolumeMove {
                 volume: name.clone(),
                 from: node_name(before, from),
                 to: node_name(after, to),
-            }));
+                ..VolumeMove::default()
+            });
         }
 
         let (had, left) = (available(before, old), available(after, new).len());
@@ -225,9 +226,10 @@ fn compare_routes(before: &ClusterState, after: &ClusterState, forecast: &mut Fo
 }
 
 fn outage(subject: &str, name: &str, summary: String) -> Outage {
-    filled!(Outage {
+    Outage {
         subject: subject.to_owned(),
         name: name.to_owned(),
         summary,
-    })
+        ..Outage::default()
+    }
 }

@@ -18,7 +18,6 @@ const STEPS: [Duration; 2] = [POLL_INTERVAL, HISTORY_COARSE_STEP];
 
 /// A service is found by its name, so that its graphs continue if it is created again.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Subject {
     Cluster,
     Node(NodeId),

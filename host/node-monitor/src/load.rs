@@ -23,7 +23,6 @@ const REPORTS_MAX: usize = 16;
 pub struct Reports(BTreeMap<NodeId, VecDeque<Arc<Report>>>);
 
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct Load {
     /// The nodes that have answered.
     pub nodes: BTreeMap<NodeId, NodeLoad>,
@@ -35,7 +34,6 @@ pub struct Load {
 }
 
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct NodeLoad {
     pub report: Arc<Report>,
     pub cores: f64,
@@ -43,7 +41,6 @@ pub struct NodeLoad {
 }
 
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct ServiceLoad {
     pub served: Rates,
     /// The requests as their senders see them, including those that reach no task.

@@ -39,7 +39,6 @@ const HEADERS_VARIABLE: &str = "OTEL_EXPORTER_OTLP_HEADERS";
 
 /// The part of a node that exists whether or not the cluster has a collector.
 #[derive(Default)]
-#[non_exhaustive]
 pub struct Exporter {
     pub logs: LogQueue,
     pub dropped: AtomicU64,

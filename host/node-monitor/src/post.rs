@@ -27,7 +27,6 @@ pub struct Poster {
 }
 
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Failure {
     pub reason: String,
     /// `None` if the server has not answered.

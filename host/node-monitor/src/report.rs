@@ -13,7 +13,6 @@ use crate::limits::{LISTENERS_REPORTED_MAX, LOCK_PATIENCE, START_PATIENCE};
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Report {
     /// The counters begin at 0 whenever this changes.
     pub started_at: Timestamp,
@@ -40,7 +39,6 @@ pub struct Report {
 /// The disk of the data directory.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Disk {
     pub free_bytes: u64,
     pub total_bytes: u64,
@@ -55,7 +53,6 @@ pub struct Disk {
 /// Most values of a sleeping service are 0, and are not sent.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct ServiceReport {
     #[serde(skip_serializing_if = "is_zero")]
     pub cpu_us: u64,
@@ -91,7 +88,6 @@ pub struct ServiceReport {
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct VolumeReport {
     pub problem: Option<String>,
     pub backup: Option<BackupProgress>,

@@ -5,7 +5,6 @@ use aws_lc_rs::digest::{Context, SHA256, SHA512, digest};
 use minicloud_core::spec::Digest;
 
 /// Computes a digest in steps. On a processor without instructions for SHA-256, `aws-lc-rs` is faster than `sha2`.
-#[non_exhaustive]
 pub struct Hasher(Context);
 
 impl Default for Hasher {

@@ -33,11 +33,9 @@ pub trait UserService: Send + Sync + 'static {
 
 /// The certificate that a client has presented. A client that logs in has none.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Unverified(pub Option<CertificateDer<'static>>);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Carrier {
     Udp,
     Tcp,

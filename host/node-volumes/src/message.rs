@@ -110,7 +110,6 @@ pub struct Block {
 /// What a node knows about the copies of a volume.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct CopyStatus {
     /// Its own copy, when it has last looked.
     pub copy: CopyState,
@@ -123,7 +122,6 @@ pub struct CopyStatus {
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct FollowerStatus {
     /// The size of the changes that the copy has not confirmed. `None` if it is not connected.
     pub behind_bytes: Option<u64>,

@@ -29,7 +29,6 @@ pub(crate) use follower::serve;
 use local::Local;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Verified {
     /// The copies that were compared, the leading one first.
     pub nodes: Vec<NodeId>,
@@ -42,7 +41,6 @@ pub struct Verified {
 
 /// The blocks of one file that differ in the same way.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Finding {
     pub path: String,
     /// The offset of the first block.

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use minicloud_client::types::SettingDifference;
-use minicloud_core::filled;
 use minicloud_core::spec::{FileReference, ServiceSpec};
 use serde_json::{Value, json};
 
@@ -46,11 +45,12 @@ impl Settings {
         for name in BTreeSet::from_iter(self.0.keys().chain(new.0.keys())) {
             let (old, new) = (self.0.get(name).cloned(), new.0.get(name).cloned());
             if old != new {
-                differences.push(filled!(SettingDifference {
+                differences.push(SettingDifference {
                     name: name.clone(),
                     old,
-                    new
-                }));
+                    new,
+                    ..SettingDifference::default()
+                });
             }
         }
         differences

@@ -2,7 +2,6 @@
 use std::collections::BTreeMap;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Package {
     /// The folder of `package.json`.
     pub folder: String,

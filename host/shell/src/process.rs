@@ -8,7 +8,6 @@ use crate::{Package, System};
 const ZONE_FILE: &str = "/etc/localtime";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Process {
     pub entrypoint: Vec<String>,
     pub command: Vec<String>,

@@ -109,7 +109,6 @@ pub enum Target {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Program {
     /// The first one is the name of the program, without a folder.
     pub args: Vec<String>,

@@ -10,7 +10,6 @@ use minicloud_core::deployment::{
     Deployment, DeploymentCommand, DeploymentKind, DeploymentSnapshot, DeploymentState,
     STACK_LABEL, Step,
 };
-use minicloud_core::filled;
 use minicloud_core::id::{DeploymentId, ServiceId, TaskId};
 use minicloud_core::spec::{ServiceMode, ServiceSpec};
 use minicloud_core::state::ClusterState;
@@ -159,30 +158,34 @@ impl World {
             if name == "shop_web" && flaw == Some(Flaw::FindsNoNode) {
                 spec.task.constraints = vec!["node.hostname==none".parse().unwrap()];
             }
-            steps.push(filled!(Step {
+            steps.push(Step {
                 name: spec.name.clone(),
                 spec: Some(Arc::new(spec)),
                 group,
-                is_awaited: name == JOB
-            }));
+                is_awaited: name == JOB,
+                ..Step::default()
+            });
         }
         for name in ["shop_extra", BROKEN] {
             if steps.iter().all(|step| step.name != name) {
-                steps.push(filled!(Step {
-                    name: name.to_owned()
-                }));
+                steps.push(Step {
+                    name: name.to_owned(),
+                    ..Step::default()
+                });
             }
         }
 
-        let snapshots = vec![filled!(DeploymentSnapshot {
-            volume: "shop_data".to_owned()
-        })];
-        filled!(Deployment {
+        let snapshots = vec![DeploymentSnapshot {
+            volume: "shop_data".to_owned(),
+            ..DeploymentSnapshot::default()
+        }];
+        Deployment {
             stack: STACK.to_owned(),
             steps,
             snapshots,
-            timeout_ms: Some(4_000)
-        })
+            timeout_ms: Some(4_000),
+            ..Deployment::default()
+        }
     }
 
     fn with_ids(&mut self, mut row: Deployment) -> Deployment {

@@ -25,7 +25,6 @@ pub struct Run {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub struct BaseName {
     pub run: Run,
     /// The base needs the log from this object on.

@@ -22,7 +22,6 @@ const WRITERS_MAX: usize = 64;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Owner {
     /// The newest first.
     writers: Vec<FileId>,
@@ -32,7 +31,6 @@ pub struct Owner {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct OwningVolume {
     pub cluster: ClusterId,
     /// It differs between a cluster and a copy that was restored from its backup.
@@ -42,7 +40,6 @@ pub struct OwningVolume {
 }
 
 /// What a path contains, apart from the data.
-#[non_exhaustive]
 pub struct Survey {
     /// An object that the key cannot open gives an owner without writers.
     pub owner: Option<Owner>,

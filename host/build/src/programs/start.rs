@@ -6,7 +6,6 @@ use minicloud_shell::path;
 
 /// What a service sets in place of its image.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Start {
     pub entrypoint: Option<Vec<String>>,
     pub args: Vec<String>,

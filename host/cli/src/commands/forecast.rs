@@ -5,7 +5,6 @@ use anyhow::{bail, ensure};
 use clap::Args;
 use minicloud_client::Client;
 use minicloud_client::types::{Forecast as Outcome, ForecastQuery};
-use minicloud_core::filled;
 
 use crate::format::choice::TextOrJson;
 use crate::format::render::{one_line, print_json};
@@ -39,10 +38,11 @@ impl Forecast {
             "the name of a node is empty; see 'minicloud node ls'"
         );
         let outcomes = client
-            .forecast(&filled!(ForecastQuery {
+            .forecast(&ForecastQuery {
                 nodes: self.nodes.join(","),
-                drain: self.drain
-            }))
+                drain: self.drain,
+                ..ForecastQuery::default()
+            })
             .await?;
         match self.format {
             TextOrJson::Json => print_json(&outcomes)?,

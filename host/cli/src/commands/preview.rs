@@ -9,7 +9,6 @@ use clap::{Args, Subcommand};
 use minicloud_client::Client;
 use minicloud_client::types::{ErrorKind, PreviewQuery, PreviewSummary, UpdatePreview};
 use minicloud_core::deployment::DeploymentState;
-use minicloud_core::filled;
 use minicloud_core::preview::PreviewState;
 
 use crate::flags::names::each;
@@ -72,7 +71,10 @@ impl Preview {
         match self {
             Preview::Allow(allow) => allow.run(client).await,
             Preview::Ls(ls) => {
-                let query = filled!(PreviewQuery { stack: ls.stack });
+                let query = PreviewQuery {
+                    stack: ls.stack,
+                    ..PreviewQuery::default()
+                };
                 ls.listing.print(supported(client.previews(&query).await)?)
             }
             Preview::Rm(rm) => tokio::select! {
@@ -84,10 +86,11 @@ impl Preview {
                     .await?
                     .with_context(|| no_such(&update.name))?;
 
-                let change = filled!(UpdatePreview {
+                let change = UpdatePreview {
                     expires_in_ms: update.expires,
-                    new_link: update.new_link
-                });
+                    new_link: update.new_link,
+                    ..UpdatePreview::default()
+                };
                 let changed = client
                     .update_preview(&preview.origin, &preview.name, &change)
                     .await?;

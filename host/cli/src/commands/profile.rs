@@ -11,7 +11,6 @@ use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, ValueEnum};
 use minicloud_client::Client;
 use minicloud_client::types::ProfileQuery;
-use minicloud_core::filled;
 use tempfile::NamedTempFile;
 
 use crate::flags::parse;
@@ -78,9 +77,10 @@ impl Profile {
         // A mistake in the path should not cost the samples.
         stage(&path).with_context(cannot_write)?;
 
-        let query = filled!(ProfileQuery {
-            duration_ms: Some(self.duration)
-        });
+        let query = ProfileQuery {
+            duration_ms: Some(self.duration),
+            ..ProfileQuery::default()
+        };
         let profile = client.profile(&name, &query).await?;
         warn(&profile.warnings);
         let stacks = readable(profile.stacks);

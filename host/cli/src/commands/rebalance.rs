@@ -5,7 +5,6 @@ use anyhow::bail;
 use clap::Args;
 use minicloud_client::Client;
 use minicloud_client::types::{self, PlannedMove};
-use minicloud_core::filled;
 use minicloud_core::limits::REBALANCE_MOVES_MAX;
 use minicloud_core::task::TaskState;
 
@@ -35,9 +34,10 @@ impl Rebalance {
     pub async fn run(self, client: &Client) -> anyhow::Result<()> {
         use types::Rebalance as Request;
         let moves = client
-            .rebalance(&filled!(Request {
-                dry_run: self.dry_run
-            }))
+            .rebalance(&Request {
+                dry_run: self.dry_run,
+                ..Request::default()
+            })
             .await?;
         if moves.is_empty() {
             say!("No move would make the load more even.");
@@ -161,10 +161,11 @@ mod tests {
 
     #[test]
     fn a_move_has_not_failed_while_its_task_stops_or_waits_for_its_replacement() {
-        let moves = [filled!(PlannedMove {
+        let moves = [PlannedMove {
             task: "db.1".to_owned(),
-            to: "node2".to_owned()
-        })];
+            to: "node2".to_owned(),
+            ..PlannedMove::default()
+        }];
         let task = |node, desired, current| Seen {
             name: "db.1",
             node: Some(node),

@@ -7,7 +7,6 @@ use clap::{Args, Subcommand};
 use minicloud_client::Client;
 use minicloud_client::types::{Base64, SetProvider, SignedIn, SsoSummary};
 use minicloud_core::access::{Grants, PortRange, SsoRule, UserRole};
-use minicloud_core::filled;
 use minicloud_core::spec::FileKind;
 use minicloud_node_base::text_file;
 
@@ -152,7 +151,7 @@ impl Set {
         let roots = self
             .ca
             .map(|path| text_file::read(&path).with_context(|| path.display().to_string()));
-        let request = filled!(SetProvider {
+        let request = SetProvider {
             issuer: self.issuer,
             client_id: self.client_id,
             client_secret: secret.map(|text| Base64(text.into_bytes())),
@@ -161,7 +160,8 @@ impl Set {
             groups_claim: self.groups_claim,
             roots: roots.transpose()?,
             session_life_ms: self.session,
-        });
+            ..SetProvider::default()
+        };
         warn(&client.set_sso_provider(&request).await?.warnings);
         say!("{}", provider(&client.sso().await?));
         Ok(())
@@ -173,20 +173,20 @@ impl Allow {
         let is_deployer =
             !(self.stack.is_empty() && self.hosts.is_empty() && self.ports.is_empty());
         let role = self.role.or(is_deployer.then_some(UserRole::Deployer));
-        let grants = role.map(|role| {
-            filled!(Grants {
-                role,
-                stacks: self.stack,
-                hosts: self.hosts,
-                ports: self.ports
-            })
+        let grants = role.map(|role| Grants {
+            role,
+            stacks: self.stack,
+            hosts: self.hosts,
+            ports: self.ports,
+            ..Grants::default()
         });
-        let rule = filled!(SsoRule {
+        let rule = SsoRule {
             who: self.who,
             grants,
             routes: self.routes,
-            previews: self.previews
-        });
+            previews: self.previews,
+            ..SsoRule::default()
+        };
 
         warn(&client.put_sso_rule(&rule).await?.warnings);
         say!("{}", SsoRule::normal_who(&rule.who));

@@ -1,7 +1,6 @@
 //! The flags of `minicloud update` for monitoring.
 use clap::Args;
 use clap::builder::{NonEmptyStringValueParser, PossibleValuesParser, TypedValueParser};
-use minicloud_core::filled;
 use minicloud_core::monitoring::{MonitoringChange, MonitoringSettings};
 
 use super::parse;
@@ -29,12 +28,13 @@ pub struct MonitoringFlags {
 
 impl MonitoringFlags {
     pub fn change(&self) -> MonitoringChange {
-        filled!(MonitoringChange {
+        MonitoringChange {
             otlp_endpoint: self.otlp_endpoint.clone(),
             traces_per_second: self.traces_per_second,
             access_log: self.access_log,
             dashboard_host: self.dashboard_host.clone(),
-        })
+            ..MonitoringChange::default()
+        }
     }
 }
 

@@ -15,7 +15,6 @@ use minicloud_client::types::{
 use minicloud_client::{Client, ClientError};
 use minicloud_compose::{Condition, Loaded, Project, start_order};
 use minicloud_core::deployment::DeploymentKind;
-use minicloud_core::filled;
 use minicloud_core::id::{DeploymentId, RANDOM_ID_END};
 use tokio::time::{Instant, sleep};
 
@@ -94,12 +93,13 @@ impl Submission<'_> {
                     (request.mode, request.replicas, list) =
                         (Mode::ReplicatedJob, None, &mut scrub);
                 }
-                list.push(filled!(DeployService {
+                list.push(DeployService {
                     service: request,
                     group,
                     is_awaited: awaited.contains(&service.key),
                     digest: image.built,
-                }));
+                    ..DeployService::default()
+                });
             }
         }
 
@@ -107,7 +107,7 @@ impl Submission<'_> {
             true => stack::orphans(self.client, self.project).await?,
             false => Vec::new(),
         };
-        Ok(filled!(CreateDeployment {
+        Ok(CreateDeployment {
             id: Some(new_id()),
             kind: self.kind,
             services,
@@ -121,7 +121,8 @@ impl Submission<'_> {
                 .file
                 .as_ref()
                 .map(|file| file.display().to_string()),
-        }))
+            ..CreateDeployment::default()
+        })
     }
 
     async fn send(&self, mut request: CreateDeployment) -> Result<DeploymentSummary, ClientError> {

@@ -3,7 +3,6 @@
 use anyhow::bail;
 use minicloud_client::types::{ErrorKind, PreviewQuery, PreviewSummary};
 use minicloud_client::{Client, ClientError};
-use minicloud_core::filled;
 
 use super::deployment::persist;
 
@@ -12,10 +11,11 @@ pub async fn next(
     client: &Client,
     last: &PreviewSummary,
 ) -> Result<Option<PreviewSummary>, ClientError> {
-    let query = filled!(PreviewQuery {
+    let query = PreviewQuery {
         id: Some(last.id),
-        after: Some(last.revision)
-    });
+        after: Some(last.revision),
+        ..PreviewQuery::default()
+    };
     Ok(persist(async || client.previews(&query).await).await?.pop())
 }
 

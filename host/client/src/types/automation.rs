@@ -9,7 +9,6 @@ use super::BucketAccess;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct ScheduleStatus {
     pub settings: Schedule,
     pub is_paused: bool,
@@ -22,7 +21,6 @@ pub struct ScheduleStatus {
 /// `POST /v1/services/{service}/run`
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct RunStarted {
     /// Absent for a job without a schedule, which has no history.
     pub number: Option<u64>,
@@ -31,7 +29,6 @@ pub struct RunStarted {
 /// `POST /v1/rebalance`
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Rebalance {
     /// Only returns the moves.
     pub dry_run: bool,
@@ -39,7 +36,6 @@ pub struct Rebalance {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct PlannedMove {
     pub id: TaskId,
     /// Such as `web.3`.
@@ -54,7 +50,6 @@ pub struct PlannedMove {
 /// `POST /v1/backup/schedule`. It replaces all earlier settings.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct SetBackupSchedule {
     /// Its `key` is the passphrase of the backups, in UTF-8.
     pub bucket: BucketAccess,
@@ -76,7 +71,6 @@ pub struct SetBackupSchedule {
 /// `GET /v1/backup/schedule`
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct BackupSchedule {
     #[serde(flatten)]
     pub plan: BackupPlan,

@@ -146,7 +146,6 @@ pub struct UpdateCluster {
 /// Unlike `POST /v1/update`, it fails if the node does not know a group of settings.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct UpdateSettings {
     pub egress: EgressChange,
     pub https: HttpsChange,

@@ -14,7 +14,6 @@ use super::CreateService;
 /// `POST /v1/stacks/{stack}/deployments`
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct CreateDeployment {
     /// A random id. With it, a request whose answer was lost can be repeated.
     pub id: Option<DeploymentId>,
@@ -41,7 +40,6 @@ pub struct CreateDeployment {
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct DeployService {
     pub service: CreateService,
     /// A group starts when all lower ones have converged.
@@ -55,7 +53,6 @@ pub struct DeployService {
 /// `POST /v1/stacks/{stack}/rollback`
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct RollbackStack {
     /// A random id. With it, a request whose answer was lost can be repeated.
     pub id: Option<DeploymentId>,
@@ -71,7 +68,6 @@ pub struct RollbackStack {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
 #[serde(default)]
 #[into_params(parameter_in = Query)]
-#[non_exhaustive]
 pub struct CancelQuery {
     /// The request is refused unless the running deployment has this number.
     pub number: Option<u64>,
@@ -83,7 +79,6 @@ pub struct CancelQuery {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
 #[serde(default)]
 #[into_params(parameter_in = Query)]
-#[non_exhaustive]
 pub struct DeploymentQuery {
     /// Only the deployment with this id.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -95,7 +90,6 @@ pub struct DeploymentQuery {
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct DeploymentSummary {
     pub id: DeploymentId,
     pub stack: String,
@@ -121,7 +115,6 @@ pub struct DeploymentSummary {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct DeployedService {
     pub name: String,
     /// Absent until the deployment has reached the service, like `action`.
@@ -137,7 +130,6 @@ pub struct DeployedService {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
 #[serde(default)]
 #[into_params(parameter_in = Query)]
-#[non_exhaustive]
 pub struct DifferenceQuery {
     /// The number of a deployment. The default is what `to` has replaced. Without `to`, it is the last deployment that
     /// succeeded and was not a rollback.
@@ -153,7 +145,6 @@ pub struct DifferenceQuery {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct ServiceDifference {
     pub service: String,
     /// `added`, `removed` or `changed`.
@@ -165,7 +156,6 @@ pub struct ServiceDifference {
 /// The values are JSON. One that is absent has its default.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct SettingDifference {
     /// For example `env.LOG`.
     pub name: String,

@@ -8,7 +8,6 @@ use super::Severity;
 /// Something that is wrong in the cluster.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Problem {
     pub severity: Severity,
     /// For example `node_down`, `lacks_tasks`, `crashing` or `bottleneck`.
@@ -25,7 +24,6 @@ pub struct Problem {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, IntoParams)]
 #[serde(default)]
 #[into_params(parameter_in = Query)]
-#[non_exhaustive]
 pub struct WhyQuery {
     /// The name or id of a service, task, node or volume, or the host of a route.
     pub name: String,
@@ -34,7 +32,6 @@ pub struct WhyQuery {
 /// The state of one object, in sentences.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Explanation {
     /// `service`, `task`, `node`, `volume` or `route`.
     pub subject: String,
@@ -54,7 +51,6 @@ pub struct Explanation {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, IntoParams)]
 #[serde(default)]
 #[into_params(parameter_in = Query)]
-#[non_exhaustive]
 pub struct ForecastQuery {
     /// The nodes that are lost together, separated by commas. The default is each node in turn.
     pub nodes: String,
@@ -65,7 +61,6 @@ pub struct ForecastQuery {
 /// What would happen if some nodes were lost.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Forecast {
     /// The hostnames of the nodes.
     pub lost: Vec<String>,
@@ -81,7 +76,6 @@ pub struct Forecast {
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct TaskMove {
     /// For example `worker.3`.
     pub task: String,
@@ -91,7 +85,6 @@ pub struct TaskMove {
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct VolumeMove {
     pub volume: String,
     pub from: String,
@@ -101,7 +94,6 @@ pub struct VolumeMove {
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Outage {
     /// `quorum`, `service`, `volume` or `routes`.
     pub subject: String,

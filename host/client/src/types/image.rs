@@ -81,7 +81,6 @@ pub struct ImportImage {
 /// The parameters of `GET /v1/images/signature`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
-#[non_exhaustive]
 pub struct PatchBase {
     /// Names, separated by commas.
     pub image: String,
@@ -93,7 +92,6 @@ pub struct PatchBase {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum BlockSize {
     #[default]
     Large,
@@ -102,7 +100,6 @@ pub enum BlockSize {
 
 /// `GET /v1/images/signature`
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct ImageSignature {
     pub digest: Digest,
     /// A signature of librsync with MD4, in Base64.
@@ -118,7 +115,6 @@ impl ImageSignature {
 /// The parameters of `POST /v1/images/patch`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
-#[non_exhaustive]
 pub struct PatchImage {
     /// The digest of the component to which the patch applies.
     pub base: Digest,

@@ -14,7 +14,6 @@ use super::{
 /// `GET /v1/overview`. Rates are averages over the last few seconds.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Overview {
     /// The clock of the manager.
     pub now_ms: Timestamp,
@@ -45,7 +44,6 @@ pub struct Overview {
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct NodeOverview {
     #[serde(flatten)]
     pub summary: NodeSummary,
@@ -54,7 +52,6 @@ pub struct NodeOverview {
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct ServiceOverview {
     #[serde(flatten)]
     pub summary: ServiceSummary,
@@ -63,7 +60,6 @@ pub struct ServiceOverview {
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct VolumeOverview {
     #[serde(flatten)]
     pub summary: VolumeSummary,
@@ -82,7 +78,6 @@ pub struct VolumeOverview {
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct StackOverview {
     pub name: String,
     /// The state of its newest deployment.
@@ -94,7 +89,6 @@ pub struct StackOverview {
 /// The measurements are absent if the node does not answer.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct NodeFacts {
     pub version: String,
     pub tasks_running: usize,
@@ -108,7 +102,6 @@ pub struct NodeFacts {
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct ServiceFacts {
     pub stack: Option<String>,
     /// The latest update or rollback.
@@ -137,7 +130,6 @@ pub struct ServiceFacts {
 /// A request lasts until its response begins. For other protocols than HTTP, it lasts until the first byte of the answer.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Traffic {
     pub requests_per_second: f64,
     /// The requests that got no response, or a status of 500 or more.
@@ -150,7 +142,6 @@ pub struct Traffic {
 /// The requests from one service to another, as the caller sees them.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Call {
     /// Absent for clients outside the cluster.
     pub from: Option<String>,
@@ -161,7 +152,6 @@ pub struct Call {
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct RouteOverview {
     pub host: String,
     pub path: String,
@@ -174,7 +164,6 @@ pub struct RouteOverview {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, IntoParams)]
 #[serde(default)]
 #[into_params(parameter_in = Query)]
-#[non_exhaustive]
 pub struct TaskPageQuery {
     pub service: Option<String>,
     pub node: Option<String>,
@@ -190,7 +179,6 @@ pub struct TaskPageQuery {
 /// `GET /v1/overview/tasks`
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct TaskPage {
     /// The number of tasks on all pages.
     pub total: usize,
@@ -201,7 +189,6 @@ pub struct TaskPage {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, IntoParams)]
 #[serde(default)]
 #[into_params(parameter_in = Query)]
-#[non_exhaustive]
 pub struct HistoryQuery {
     pub service: Option<String>,
     pub node: Option<String>,
@@ -212,7 +199,6 @@ pub struct HistoryQuery {
 /// `GET /v1/history`. All lists have the same length. A value is `null` where the manager has measured nothing.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct History {
     pub at_ms: Vec<Timestamp>,
     pub requests_per_second: Vec<Option<f32>>,
@@ -227,7 +213,6 @@ pub struct History {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, IntoParams)]
 #[serde(default)]
 #[into_params(parameter_in = Query)]
-#[non_exhaustive]
 pub struct DashboardLoginQuery {
     /// The link will not lead to the host name of the dashboard, so no worker sees it.
     pub direct: bool,
@@ -236,7 +221,6 @@ pub struct DashboardLoginQuery {
 /// `POST /v1/dashboard/logins`
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct DashboardLogin {
     /// Works once. A link to the dashboard ends with `/#login=CODE`.
     pub code: String,

@@ -16,7 +16,6 @@ use crate::image::ImageDefaults;
 /// what a preview may not have.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct DeployPreview {
     /// A random id. With it, a request whose answer was lost can be repeated.
     pub id: Option<DeploymentId>,
@@ -47,7 +46,6 @@ pub struct DeployPreview {
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct PreviewService {
     pub deploy: DeployService,
     /// The settings of an image that was uploaded without a name.
@@ -59,7 +57,6 @@ pub struct PreviewService {
 /// `POST /v1/stacks/{stack}/previews/{preview}/update`
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct UpdatePreview {
     /// Counts from now, and from each later deployment.
     pub expires_in_ms: Option<u64>,
@@ -71,7 +68,6 @@ pub struct UpdatePreview {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
 #[serde(default)]
 #[into_params(parameter_in = Query)]
-#[non_exhaustive]
 pub struct PreviewQuery {
     /// Only the previews of this stack.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -86,7 +82,6 @@ pub struct PreviewQuery {
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct PreviewSummary {
     pub id: PreviewId,
     /// For example `pr-42`.
@@ -123,7 +118,6 @@ pub struct PreviewSummary {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct PreviewAddress {
     pub service: String,
     pub url: String,

@@ -6,7 +6,6 @@ use utoipa::ToSchema;
 /// `POST /v1/services/{service}/sql`
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct RunSql {
     /// Exactly one statement.
     pub sql: String,
@@ -16,7 +15,6 @@ pub struct RunSql {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct SqlResult {
     pub columns: Vec<String>,
     /// Each value is a text or `null`. A blob has the form `x'00ff'`. A very long value ends with `…`.

@@ -10,7 +10,6 @@ use super::Base64;
 /// `POST /v1/sso/provider`
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct SetProvider {
     /// The URL below which the provider has `/.well-known/openid-configuration`.
     pub issuer: String,
@@ -31,7 +30,6 @@ pub struct SetProvider {
 /// `GET /v1/sso`
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct SsoSummary {
     /// Absent while single sign-on is off, like the next two.
     pub issuer: Option<String>,
@@ -44,7 +42,6 @@ pub struct SsoSummary {
 /// A person who has a session.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct SignedIn {
     /// The verified address, or else the subject.
     pub name: String,
@@ -59,7 +56,6 @@ pub struct SignedIn {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
 #[serde(default)]
 #[into_params(parameter_in = Query)]
-#[non_exhaustive]
 pub struct SsoName {
     /// The `who` of a rule, or the name of a person.
     pub name: String,

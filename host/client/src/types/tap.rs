@@ -7,7 +7,6 @@ use utoipa::{IntoParams, ToSchema};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum TapLine {
     Request(TappedRequest),
     /// A node has left out this number of requests.
@@ -17,7 +16,6 @@ pub enum TapLine {
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct TappedRequest {
     /// When the request began, by the clock of its node.
     pub at_ms: Timestamp,
@@ -39,7 +37,6 @@ pub struct TappedRequest {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, IntoParams)]
 #[serde(default)]
 #[into_params(parameter_in = Query)]
-#[non_exhaustive]
 pub struct ProfileQuery {
     /// The default is 5 seconds, and the maximum 60.
     pub duration_ms: Option<u64>,
@@ -48,7 +45,6 @@ pub struct ProfileQuery {
 /// `GET /v1/services/{service}/profile`
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Profile {
     /// The number of tasks that were sampled.
     pub tasks: usize,

@@ -13,7 +13,6 @@ const CLOCK_PROBLEM: Duration = Duration::from_secs(10 * 60);
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct UpgradeProgress {
     /// The version of the new program.
     pub version: String,
@@ -31,7 +30,6 @@ pub struct UpgradeProgress {
 /// The results of `minicloud doctor`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Checkup {
     pub findings: Vec<Finding>,
     /// The clock of the node at the end of the checks.
@@ -41,7 +39,6 @@ pub struct Checkup {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Finding {
     /// The hostname of the machine.
     pub node: String,
@@ -68,7 +65,6 @@ pub struct Finding {
 )]
 #[serde(rename_all = "lowercase")]
 #[strum(serialize_all = "lowercase")]
-#[non_exhaustive]
 pub enum Severity {
     #[default]
     Ok,

@@ -9,7 +9,6 @@ use super::Base64;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct UserSummary {
     pub name: String,
     pub grants: Grants,
@@ -25,7 +24,6 @@ pub struct UserSummary {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct CreateUser {
     pub name: String,
     pub grants: Grants,
@@ -36,7 +34,6 @@ pub struct CreateUser {
 /// A list replaces the previous one. A field that is absent stays as it is.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct UpdateUser {
     pub role: Option<UserRole>,
     pub stacks: Option<Vec<String>>,
@@ -54,7 +51,6 @@ pub struct UpdateUser {
 /// The answer to the creation or the update of a user.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct ChangedUser {
     pub user: UserSummary,
     /// The new login token. It cannot be shown again.
@@ -67,7 +63,6 @@ pub struct ChangedUser {
 /// Exchanges a login token for a certificate.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct RedeemToken {
     pub token: String,
     /// A certificate signing request, in DER format.
@@ -76,7 +71,6 @@ pub struct RedeemToken {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct RedeemedToken {
     pub user: UserSummary,
     /// In PEM format.
@@ -87,7 +81,6 @@ pub struct RedeemedToken {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
 #[serde(default)]
 #[into_params(parameter_in = Query)]
-#[non_exhaustive]
 pub struct AuditQuery {
     /// Leave out the entries before this time.
     pub since_ms: Option<u64>,
@@ -96,7 +89,6 @@ pub struct AuditQuery {
 /// Gives objects of one kind to a stack.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct AssignObjects {
     pub stack: String,
     pub kind: ObjectKind,

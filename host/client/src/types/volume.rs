@@ -58,7 +58,6 @@ pub struct VolumeDetail {
 /// One copy of a volume.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct VolumeCopy {
     /// The hostname of its node.
     pub node: String,
@@ -91,7 +90,6 @@ pub struct CreateVolume {
 /// `POST /v1/volumes/{volume}/recover`
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct RecoverVolume {
     /// Without this, the request fails with a description of what may be lost.
     pub accept_data_loss: bool,

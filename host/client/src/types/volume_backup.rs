@@ -17,7 +17,6 @@ pub const BACKUP_PAUSED: &str =
 /// All that a node needs to read and write a backup. The cluster stores it encrypted, and never shows it.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct BucketAccess {
     /// `s3://BUCKET/PATH`
     pub url: String,
@@ -47,7 +46,6 @@ pub struct BucketAccess {
 /// `POST /v1/volumes/{volume}/backup`. An absent field keeps its value.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct SetVolumeBackup {
     pub bucket: Option<BucketAccess>,
     /// How far back a restore can go. The default is seven days.
@@ -63,7 +61,6 @@ pub struct SetVolumeBackup {
 /// `POST /v1/volumes/{volume}/backup/key`
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct BackupKey {
     /// The 32 bytes that the object `key.age` must contain.
     pub key: Base64,
@@ -72,7 +69,6 @@ pub struct BackupKey {
 /// `POST /v1/volumes/{volume}/backup/verify`
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct VerifyBackup {
     /// The restore uses only this, and nothing that the cluster has stored.
     pub bucket: BucketAccess,
@@ -81,7 +77,6 @@ pub struct VerifyBackup {
 /// How a restored backup compares with its volume.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct VerifiedBackup {
     /// The time of the last change that was restored.
     pub at_ms: Timestamp,
@@ -100,7 +95,6 @@ pub struct VerifiedBackup {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct VolumeBackup {
     pub url: String,
     pub retention_ms: u64,
@@ -111,7 +105,6 @@ pub struct VolumeBackup {
 /// What the node of a volume knows about its backup.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct BackupProgress {
     /// The bucket has all changes until this time. Absent until this node has uploaded the whole volume, and
     /// while it knows that a restore would fail.

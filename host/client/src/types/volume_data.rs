@@ -11,7 +11,6 @@ use super::BucketAccess;
 /// `GET /v1/snapshots`
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct SnapshotSummary {
     pub id: VolumeId,
     /// `VOLUME@NAME`. The endpoints for volumes accept it.
@@ -32,7 +31,6 @@ pub struct SnapshotSummary {
 /// `POST /v1/volumes/{volume}/snapshots` and `POST /v1/volumes/{volume}/clone`
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct CopyVolume {
     /// The name of the new volume or snapshot. That of a snapshot is the time by default.
     pub name: Option<String>,
@@ -44,7 +42,6 @@ pub struct CopyVolume {
 /// `POST /v1/volumes/{volume}/restore`. It has one source. Without any, that is the backup of the volume.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct RestoreVolume {
     /// A snapshot, as `VOLUME@NAME`.
     pub snapshot: Option<String>,
@@ -65,7 +62,6 @@ pub struct RestoreVolume {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct RestoredVolume {
     /// A restore gives the volume a new id.
     pub id: VolumeId,
@@ -83,7 +79,6 @@ pub struct RestoredVolume {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema, IntoParams)]
 #[serde(default, deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-#[non_exhaustive]
 pub struct VolumePath {
     /// A path from the top of the volume. No symbolic link is followed.
     #[param(required = false)]
@@ -93,7 +88,6 @@ pub struct VolumePath {
 /// `POST /v1/volumes/{volume}/export`
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct ExportVolume {
     /// The file or folder to export. The default is the whole volume.
     pub path: String,
@@ -105,7 +99,6 @@ pub struct ExportVolume {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
 #[serde(default, deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-#[non_exhaustive]
 pub struct ListFiles {
     /// The file or folder to list. The default is the top of the volume.
     #[param(required = false)]
@@ -116,7 +109,6 @@ pub struct ListFiles {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct VolumeFile {
     /// The path from the top of the volume.
     pub path: String,
@@ -131,7 +123,6 @@ pub struct VolumeFile {
 /// The result of `POST /v1/volumes/{volume}/import`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct ImportedFiles {
     /// The number of files, folders and links.
     pub entries: u64,
@@ -142,7 +133,6 @@ pub struct ImportedFiles {
 /// `POST /v1/volumes/{volume}/verify`
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct VerifyVolume {
     /// The node whose copy is right where no majority exists.
     pub trust: Option<String>,
@@ -150,7 +140,6 @@ pub struct VerifyVolume {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct VerifiedVolume {
     /// The hostnames of the nodes whose copies were compared.
     pub nodes: Vec<String>,
@@ -164,7 +153,6 @@ pub struct VerifiedVolume {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct DamagedFile {
     pub path: String,
     /// The offset of the first block that differs.

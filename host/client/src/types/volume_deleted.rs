@@ -8,7 +8,6 @@ use utoipa::{IntoParams, ToSchema};
 /// `GET /v1/deleted-volumes`
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct DeletedVolume {
     pub id: VolumeId,
     /// The name that the volume or the snapshot had.
@@ -27,7 +26,6 @@ pub struct DeletedVolume {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema, IntoParams)]
 #[serde(default)]
 #[into_params(parameter_in = Query)]
-#[non_exhaustive]
 pub struct RemoveVolume {
     /// Delete the data at once. This also accepts a volume that was removed earlier.
     pub purge: bool,
@@ -36,7 +34,6 @@ pub struct RemoveVolume {
 /// `POST /v1/volumes/{volume}/undelete`
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct UndeleteVolume {
     /// The default is the name that it had.
     pub name: Option<String>,
@@ -50,7 +47,6 @@ pub struct UndeleteVolume {
 /// `POST /v1/volumes/{volume}/external`
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct ExternalVolume {
     /// Whether the volume has the label `minicloud.compose.external`.
     pub is_external: bool,
@@ -59,7 +55,6 @@ pub struct ExternalVolume {
 /// The response to a request that can remove a volume.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct ChangedVolume {
     /// The index of the change in the log.
     pub index: Index,

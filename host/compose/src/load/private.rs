@@ -15,7 +15,6 @@ use crate::tree::{Kind, Node};
 
 /// A file or folder that does not belong in an image.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct PrivatePath {
     pub path: PathBuf,
     pub role: PrivateRole,
@@ -24,7 +23,6 @@ pub struct PrivatePath {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum PrivateRole {
     Secret,
     EnvFile,

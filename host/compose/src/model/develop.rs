@@ -6,7 +6,6 @@ use super::{At, StringOrList};
 /// Without rules, a change in the folder of a build rebuilds its service.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct DevelopModel {
     /// The rules for `compose watch` and `compose up --watch`.
     pub watch: Vec<At<WatchModel>>,
@@ -15,7 +14,6 @@ pub struct DevelopModel {
 /// Patterns have the syntax of `.gitignore`, and are relative to `path`.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct WatchModel {
     /// The file or folder to watch.
     pub path: Option<String>,

@@ -53,7 +53,6 @@ pub struct VolumeMountModel {
 
 #[derive(Clone, Copy, Debug, Default, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct TmpfsModel {
     /// The size limit.
     pub size: Option<Bytes>,

@@ -211,7 +211,6 @@ pub struct LoggingModel {
 
 /// `[a=IP, "b:IP"]` or `{a: IP, b: [IP, IP]}`, as a list of the first form.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ExtraHosts(pub Vec<String>);
 
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -256,7 +255,6 @@ pub struct MinicloudModel {
 
 #[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum OverlapValue {
     /// The due run does not start.
     Skip,

@@ -13,7 +13,6 @@ use crate::project::Flavour;
 
 /// Names in the cluster. They include those of services that are not enabled.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Declarations {
     pub services: BTreeSet<String>,
     /// The volumes, including the external ones and those that are mounted without a declaration.

@@ -14,7 +14,6 @@ use crate::state::{ClusterState, Volume};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default)]
-#[non_exhaustive]
 pub struct StackConflict {
     pub kind: ObjectKind,
     pub name: String,

@@ -27,7 +27,6 @@ use crate::spec::HttpRoute;
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "lowercase")]
 #[strum(serialize_all = "lowercase")]
-#[non_exhaustive]
 pub enum UserRole {
     /// Sees states and figures.
     #[default]
@@ -42,7 +41,6 @@ pub enum UserRole {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Grants {
     pub role: UserRole,
     /// The user owns the objects of these stacks, and can create objects with the names `STACK_*`.

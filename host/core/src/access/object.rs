@@ -27,7 +27,6 @@ pub(crate) const STACK_LABELS: [&str; 2] =
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "lowercase")]
 #[strum(serialize_all = "lowercase")]
-#[non_exhaustive]
 pub enum ObjectKind {
     #[default]
     Service,
@@ -44,7 +43,6 @@ pub enum ObjectKind {
 
 /// Identifies the object of an [`Ownership`](super::Ownership).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum ObjectKey {
     Service(ServiceId),
     Network(NetworkId),

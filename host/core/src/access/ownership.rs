@@ -28,7 +28,6 @@ use crate::version::ClusterVersion;
 
 /// The row that says to which stack an object belongs. It is removed together with the object.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Ownership {
     pub object: ObjectKey,
     /// The name, if the object is an image or a stack.

@@ -15,7 +15,6 @@ const GROUP_PREFIX: &str = "group:";
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Sso {
     pub provider: Option<Provider>,
     pub rules: Vec<SsoRule>,
@@ -24,7 +23,6 @@ pub struct Sso {
 /// The endpoints are those that the provider has announced when it was set.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Provider {
     pub issuer: String,
     pub client_id: String,
@@ -47,7 +45,6 @@ pub struct Provider {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default)]
-#[non_exhaustive]
 pub struct SsoRule {
     /// A verified address, `*@DOMAIN` or `group:NAME`.
     pub who: String,
@@ -63,7 +60,6 @@ pub struct SsoRule {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Identity {
     pub subject: String,
     /// In lower case. Absent unless the provider has verified it.
@@ -73,7 +69,6 @@ pub struct Identity {
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum SsoCommand {
     /// Another issuer, or none, ends the sessions of all people.
     SetProvider(Option<Box<Provider>>),

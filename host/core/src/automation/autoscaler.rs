@@ -33,7 +33,6 @@ const TARGET_OVERLOAD_KEPT: Duration = Duration::from_secs(3);
 
 /// The load of a service in the last [`AUTOSCALE_WINDOW`], and what could keep it from growing.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Sample {
     /// The tasks that serve.
     pub running: u32,
@@ -54,7 +53,6 @@ pub struct Sample {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Decision {
     Resize {
         replicas: u32,

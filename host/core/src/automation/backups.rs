@@ -13,7 +13,6 @@ use crate::time::Timestamp;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default)]
-#[non_exhaustive]
 pub struct BackupPlan {
     /// The folder of the backups: `s3://BUCKET/PATH`.
     pub url: String,
@@ -33,7 +32,6 @@ pub struct BackupPlan {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default)]
-#[non_exhaustive]
 pub struct BackupOutcome {
     pub last: Option<SavedBackup>,
     /// Why the last attempt has failed, or what the last backup lacks.
@@ -43,7 +41,6 @@ pub struct BackupOutcome {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default)]
-#[non_exhaustive]
 pub struct SavedBackup {
     pub url: String,
     /// When it was begun. It stands for all due times until then.
@@ -52,7 +49,6 @@ pub struct SavedBackup {
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ScheduledBackups {
     pub plan: BackupPlan,
     /// The credentials for the bucket, and the passphrase.

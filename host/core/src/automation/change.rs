@@ -11,7 +11,6 @@ const OFF: &str = "off";
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct AutomationChange {
     /// The bounds of the replicas, such as `1:20`.
     pub autoscale: Option<String>,

@@ -15,7 +15,6 @@ use crate::time::Timestamp;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Runs {
     /// Grows with each change.
     pub revision: u64,
@@ -34,7 +33,6 @@ pub struct Runs {
 /// Why a run starts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[non_exhaustive]
 pub struct Trigger {
     pub cause: RunCause,
     pub due_at: Timestamp,
@@ -44,7 +42,6 @@ pub struct Trigger {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case")]
-#[non_exhaustive]
 pub enum RunCause {
     #[default]
     Schedule,
@@ -56,7 +53,6 @@ pub enum RunCause {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Run {
     /// The first run has the number 1.
     pub number: u64,
@@ -75,7 +71,6 @@ pub struct Run {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "lowercase")]
-#[non_exhaustive]
 pub enum RunState {
     #[default]
     Running,
@@ -91,7 +86,6 @@ pub enum RunState {
 
 /// A step of the planner. Precondition: the service is at `version`, and its runs are at `revision`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct RunsChange {
     pub service: ServiceId,
     pub version: Index,
@@ -100,7 +94,6 @@ pub struct RunsChange {
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum RunStep {
     /// Sets the next due time.
     Expect(Option<Timestamp>),

@@ -16,7 +16,6 @@ use crate::version::ClusterVersion;
 /// What the server has said about the issued certificate.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Renewal {
     /// The random time that was chosen in the last window of the server.
     pub at: Option<Timestamp>,
@@ -30,7 +29,6 @@ pub struct Renewal {
 
 /// The result of a request for renewal information.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum RenewalAnswer {
     Window {
         start: Timestamp,
@@ -47,7 +45,6 @@ pub enum RenewalAnswer {
 
 /// Whose renewal information to request.
 #[derive(Debug, Default, PartialEq)]
-#[non_exhaustive]
 pub struct RenewalChecks {
     /// The certificate that has waited longest.
     pub due: Option<CertificateId>,

@@ -6,7 +6,6 @@ use serde::{Deserialize, Serialize};
 use crate::certificate::SealedKey;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ContinuousBackup {
     /// `s3://BUCKET/PATH`
     pub url: String,

@@ -9,7 +9,6 @@ use crate::id::{NodeId, VolumeId};
 use crate::time::Timestamp;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Deletion {
     /// The name that the volume or the snapshot had.
     pub name: String,
@@ -22,7 +21,6 @@ pub struct Deletion {
 
 /// Brings back a deleted volume.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Undelete {
     pub volume: VolumeId,
     pub name: String,

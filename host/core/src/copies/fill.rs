@@ -17,7 +17,6 @@ pub(crate) const SET_ASIDE_PREFIX: &str = "_aside-";
 
 /// A volume that its node is about to fill.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Fill {
     pub volume: VolumeId,
     pub name: String,
@@ -31,7 +30,6 @@ pub struct Fill {
 
 /// Completes a [`Fill`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Filled {
     pub volume: VolumeId,
     pub size_bytes: Option<u64>,

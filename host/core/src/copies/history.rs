@@ -11,7 +11,6 @@ use crate::limits::COPY_FORKS_MAX;
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
-#[non_exhaustive]
 pub struct Mark {
     pub epoch: u64,
     pub position: u64,
@@ -19,7 +18,6 @@ pub struct Mark {
 
 /// The data with which a leader has begun its epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Source {
     /// It has at least the changes up to this mark.
     pub mark: Mark,
@@ -42,7 +40,6 @@ pub(super) struct Fork {
 /// It has all acknowledged changes, because the leader acknowledges no more until the cluster has its position. It
 /// is in sync again if the leader fails before that.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Reserve {
     pub node: NodeId,
     /// Whether the confirmation of the leader discards the copy.
@@ -51,7 +48,6 @@ pub struct Reserve {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct History {
     /// Whether the managers and the node of the leader know these fields, which are from version 0.5.
     pub is_kept: bool,

@@ -28,7 +28,6 @@ pub use loss::Loss;
 
 /// What a node has of a volume.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct CopyState {
     /// The highest epoch in which the copy has led or followed.
     pub epoch: u64,
@@ -45,7 +44,6 @@ pub struct CopyState {
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Data {
     #[default]
     Missing,
@@ -59,7 +57,6 @@ pub enum Data {
 
 /// What a node does if the roles name it as the leader, and it does not lead yet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Start {
     /// Turns the data of a follower into a folder.
     Promote,

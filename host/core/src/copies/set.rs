@@ -14,7 +14,6 @@ use crate::time::Timestamp;
 pub(crate) const EPOCHS_AFTER_BACKUP: u64 = 1 << 32;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct CopySet {
     /// Every step raises it, so a step that was decided on older roles is skipped.
     pub version: u64,
@@ -53,7 +52,6 @@ pub struct CopySet {
 
 /// A change of the roles. The leading copy requests the first seven.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum CopyStep {
     /// The copy has caught up, and the leader already waits for it.
     Admit(NodeId),

@@ -12,7 +12,6 @@ const SPREAD_PREFIX: &str = "node.labels.";
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct CopySettings {
     pub copies: u32,
     /// See [`CopySettings::min_copies`].
@@ -25,7 +24,6 @@ pub struct CopySettings {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct CopiesChange {
     /// The number of nodes that keep the data.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -41,7 +39,6 @@ pub struct CopiesChange {
 /// The settings of the cluster for volumes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct VolumeDefaults {
     /// The number of copies of a new volume.
     pub copies: u32,
@@ -55,7 +52,6 @@ pub struct VolumeDefaults {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct VolumeDefaultsChange {
     /// The number of copies of a new volume.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -9,7 +9,6 @@ use crate::state::{ProvenVersion, Service};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Step {
     pub name: String,
     /// `None` removes the service.
@@ -36,7 +35,6 @@ pub struct Step {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "lowercase")]
-#[non_exhaustive]
 pub enum StepAction {
     Created,
     Updated,

@@ -22,7 +22,6 @@ use super::{Plan, copies, plan_services, rebalance};
 /// Returns the same changes as [`super::plan`], but remembers its last plan to save time. The first
 /// plan visits every row.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Planner {
     /// The state for which the last plan was made.
     planned: ClusterState,

@@ -11,7 +11,6 @@ const DOMAIN_DEFAULT: &str = "previews.localhost";
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default)]
-#[non_exhaustive]
 pub struct PreviewSettings {
     /// The default is `previews.localhost`.
     pub domain: Option<String>,
@@ -23,7 +22,6 @@ pub struct PreviewSettings {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Allowance {
     #[cfg_attr(feature = "openapi", schema(value_type = Vec<String>))]
     pub egress: Vec<EgressRule>,

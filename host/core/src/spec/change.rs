@@ -13,7 +13,6 @@ use super::{
 
 /// The settings of a service that a user has given. An absent one keeps its value.
 #[derive(Clone, Debug, Default, PartialEq)]
-#[non_exhaustive]
 pub struct ServiceChange {
     pub hostname: Option<String>,
     pub limit_memory_bytes: Option<u64>,

@@ -11,7 +11,6 @@ const AUTO: &str = "auto";
 
 /// The value of `--instances`: `auto`, or a number. In JSON, it is that text or that number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Instances {
     /// As many as the requests need and the limits of the task allow.
     Auto,

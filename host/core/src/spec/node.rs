@@ -66,7 +66,6 @@ pub struct NodeDescription {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, strum::Display)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum DiskProblem {
     /// A small write does not end.
     #[strum(to_string = "hangs")]

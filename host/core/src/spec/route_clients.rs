@@ -16,7 +16,6 @@ const PERIODS: [(&str, u64); 3] = [("s", 1), ("m", 60), ("h", 3600)];
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default)]
-#[non_exhaustive]
 pub struct RouteClients {
     /// The peers whose `X-Forwarded-For` and `X-Forwarded-Proto` count.
     #[cfg_attr(feature = "openapi", schema(value_type = Vec<String>))]
@@ -33,7 +32,6 @@ pub struct RouteClients {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default)]
-#[non_exhaustive]
 pub struct RouteClientsChange {
     #[cfg_attr(feature = "openapi", schema(value_type = Option<Vec<String>>))]
     pub trusted_proxies: Option<Vec<AddressRange>>,

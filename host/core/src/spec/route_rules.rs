@@ -14,7 +14,6 @@ const BCRYPT_COST_MIN: u8 = 4;
 
 /// The options `redirect`, `strip`, `compress`, `sticky`, `access`, `allow` and `user` of a route.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct RouteRules {
     /// The host to which clients are sent, with the same path and query.
     pub redirect: Option<String>,
@@ -34,7 +33,6 @@ pub struct RouteRules {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display, strum::EnumString)]
 #[strum(serialize_all = "lowercase")]
-#[non_exhaustive]
 pub enum RouteAccess {
     /// The people who have signed in, and whom a rule gives the route.
     Sso,
@@ -46,7 +44,6 @@ pub enum RouteAccess {
 ///
 /// Its text has colons in place of the dollar signs of bcrypt, which shells and compose files would expand.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct RouteUser {
     pub name: String,
     /// As bcrypt writes it.

@@ -20,7 +20,6 @@ use crate::limits::{HOST_NAME_CHARS_MAX, TASK_TEXT_BYTES_MAX, TMPFS_SIZE_DEFAULT
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default)]
-#[non_exhaustive]
 pub struct TaskSettings {
     /// Names in lower case that resolve to fixed addresses, like the lines of `/etc/hosts`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
@@ -70,7 +69,6 @@ pub struct TaskSettings {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct SettingsChange {
     /// Addresses for names, such as `db:192.0.2.7`. A name keeps its other addresses.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -126,7 +124,6 @@ pub struct HostEntry {
 
 /// Why a change does not fit a service.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum ChangeError {
     #[error("{0}")]
     Invalid(String),
@@ -137,7 +134,6 @@ pub enum ChangeError {
 
 /// A value as `service inspect` shows it. An empty one means the default.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Shown {
     Text(String),
     List(Vec<String>),

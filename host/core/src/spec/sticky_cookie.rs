@@ -7,7 +7,6 @@ use crate::limits::ROUTE_COOKIE_NAME_BYTES_MAX;
 
 /// The option `sticky=cookie` of a route, with those that start with `sticky-`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct StickyCookie {
     /// By default, each service has its own name, so that the services of one host do not disturb each other.
     name: Option<String>,

@@ -19,7 +19,6 @@ use crate::preview::{Preview, PreviewSettings};
 /// The key of a row, in the storage and in snapshots. `apply_entry` returns the keys of the rows that it
 /// changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum RecordKey {
     Cluster,
     Node(NodeId),
@@ -43,7 +42,6 @@ pub enum RecordKey {
 
 /// The value of a row.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Record {
     Cluster(Arc<Cluster>),
     Node(Arc<Node>),

@@ -9,7 +9,6 @@ use crate::state::{ClusterState, Node, Role, Task};
 use crate::task::TaskState;
 
 #[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
 pub enum Action {
     /// Nothing can be done until this has happened.
     Wait(String),

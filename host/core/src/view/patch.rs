@@ -15,7 +15,6 @@ use super::{Backend, NodeEndpoint, NodeView, ServiceRoute, ViewDelta};
 /// A change of one row of a view. Since version 0.4.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(transparent)]
-#[non_exhaustive]
 pub struct Patch(Edit);
 
 /// Each variant has the key of the row, what is dropped from it, and what is added to it.
@@ -39,7 +38,6 @@ type Address = (NetworkId, Ipv4Addr);
 /// The error if a patch does not belong to a view. The node must request a complete view.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the view lacks the row that a patch changes")]
-#[non_exhaustive]
 pub struct MissingRow;
 
 impl Patch {

@@ -15,7 +15,6 @@ use super::{AssignedTask, HeldVolume, NodeEndpoint, NodeView, Routes};
 
 /// The views of all nodes for one state. Cloning takes constant time.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Views {
     state: ClusterState,
     routes: Routes,

@@ -2,7 +2,6 @@
 use std::time::Duration;
 
 use minicloud_core::automation::{Autoscaler, Decision, Sample};
-use minicloud_core::filled;
 use minicloud_core::spec::{ServiceMode, ServiceSpec};
 use serde_json::json;
 
@@ -77,11 +76,12 @@ impl Replay {
             let active = open.min(tasks);
             let waiting = open - active + 0.5 * (active / tasks).powi(3);
             self.overloaded += if open > 1.1 * tasks { STEP } else { 0.0 };
-            self.step(filled!(Sample {
+            self.step(Sample {
                 active,
                 waiting,
-                room: 100
-            }));
+                room: 100,
+                ..Sample::default()
+            });
         }
         self
     }
@@ -181,12 +181,11 @@ fn a_new_leader_or_a_user_only_delays_shrinking() {
 
 #[test]
 fn a_service_does_not_grow_if_that_cannot_help() {
-    let overloaded = || {
-        filled!(Sample {
-            active: 1.0,
-            waiting: 5.0,
-            room: 2
-        })
+    let overloaded = || Sample {
+        active: 1.0,
+        waiting: 5.0,
+        room: 2,
+        ..Sample::default()
     };
     let after = |max: u32, change: fn(&mut Sample)| {
         let (mut replay, mut sample) =
@@ -228,11 +227,12 @@ fn a_service_does_not_grow_if_that_cannot_help() {
 fn clients_that_stay_with_one_task_do_not_make_a_service_oscillate() {
     let mut replay = Replay::of_requests();
     for _ in 0..4_000 {
-        replay.step(filled!(Sample {
+        replay.step(Sample {
             active: 1.0,
             waiting: 9.0,
-            room: 100
-        }));
+            room: 100,
+            ..Sample::default()
+        });
     }
     assert!(replay.turns() <= 1, "{:?}", replay.changes);
 }
@@ -245,10 +245,11 @@ fn a_program_without_requests_needs_a_cpu_target() {
     ] {
         let mut replay = Replay::new(autoscale, 0);
         for _ in 0..2_000 {
-            replay.step(filled!(Sample {
+            replay.step(Sample {
                 cores: f64::from(replay.replicas()).min(4.5),
-                room: 100
-            }));
+                room: 100,
+                ..Sample::default()
+            });
         }
         assert!(
             replicas.contains(&replay.replicas()) && replay.turns() == 0,
@@ -260,12 +261,13 @@ fn a_program_without_requests_needs_a_cpu_target() {
 
 #[test]
 fn the_beginning_of_a_load_does_not_hide_an_overloaded_target() {
-    let caller = filled!(Sample {
+    let caller = Sample {
         active: 1.0,
         waiting: 2.6,
         room: 8,
-        may_wait_for_others: true
-    });
+        may_wait_for_others: true,
+        ..Sample::default()
+    };
     let mut waiting = caller.clone();
     waiting.waits_for = Some("db".into());
 

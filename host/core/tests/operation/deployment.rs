@@ -8,7 +8,6 @@ use minicloud_core::deployment::{
     Deployment, DeploymentCommand, DeploymentFailure, DeploymentKind, DeploymentSnapshot,
     DeploymentState, STACK_LABEL, Step,
 };
-use minicloud_core::filled;
 use minicloud_core::id::{DeploymentId, FileId, ServiceId};
 use minicloud_core::limits::DEPLOYMENTS_KEPT;
 use minicloud_core::preview::{PreviewCommand, PreviewUpdate};
@@ -42,20 +41,23 @@ fn spec(key: &str, version: &str) -> ServiceSpec {
 /// Each service is a group of its own. A key with a minus is removed.
 fn shop(keys: &str, version: &str) -> Deployment {
     let step = |(group, key): (u32, &str)| match key.strip_prefix('-') {
-        Some(key) => filled!(Step {
-            name: format!("shop_{key}")
-        }),
-        None => filled!(Step {
+        Some(key) => Step {
+            name: format!("shop_{key}"),
+            ..Step::default()
+        },
+        None => Step {
             name: format!("shop_{key}"),
             spec: Some(Arc::new(spec(key, version))),
             group,
             is_awaited: key == "migrate",
-        }),
+            ..Step::default()
+        },
     };
-    filled!(Deployment {
+    Deployment {
         stack: "shop".to_owned(),
-        steps: (0..).zip(keys.split(' ')).map(step).collect()
-    })
+        steps: (0..).zip(keys.split(' ')).map(step).collect(),
+        ..Deployment::default()
+    }
 }
 
 fn edit(row: &mut Deployment, at: usize) -> &mut ServiceSpec {
@@ -246,9 +248,10 @@ fn a_rollback_is_rejected_if_another_deployment_has_overtaken_it() {
 fn a_job_waits_for_its_snapshot() {
     let mut world = cluster(1, 0);
     let mut row = shop("db migrate", "1");
-    row.snapshots = vec![filled!(DeploymentSnapshot {
-        volume: "shop_data".to_owned()
-    })];
+    row.snapshots = vec![DeploymentSnapshot {
+        volume: "shop_data".to_owned(),
+        ..DeploymentSnapshot::default()
+    }];
     world.begin(row).unwrap();
     assert_eq!(world.last().awaited_snapshot(), None);
     world.arrive();

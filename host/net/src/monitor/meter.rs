@@ -27,7 +27,6 @@ pub struct Meter {
 
 /// The content of a [`Meter`] at one moment.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Counts {
     /// The sum of the durations of all requests.
     pub duration_us: u64,

@@ -15,7 +15,6 @@ use crate::limits::RECORD_TEXT_BYTES_MAX;
 
 /// Where a request is measured.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Side {
     /// At the task that answers it.
     #[default]
@@ -29,7 +28,6 @@ pub enum Side {
 
 /// What the place of a measurement knows about a request.
 #[derive(Clone, Copy, Debug, Default)]
-#[non_exhaustive]
 pub struct Point {
     pub side: Side,
     /// The service and the task that measure the request.
@@ -46,7 +44,6 @@ pub struct Point {
 /// One request that has got its response. It never contains the query.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct RequestRecord {
     pub side: Side,
     pub service: Option<ServiceId>,

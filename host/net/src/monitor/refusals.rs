@@ -28,7 +28,6 @@ use crate::limits::{REFUSAL_DETAIL_BYTES_MAX, REFUSAL_DETAILS_MAX, REFUSAL_MEMOR
 )]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
-#[non_exhaustive]
 pub enum Cause {
     // To a task.
     /// A name that does not exist.
@@ -102,7 +101,6 @@ pub enum Cause {
 /// The refusals with one cause for one service, or for the node itself.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Refused {
     pub service: Option<ServiceId>,
     pub cause: Cause,
@@ -115,7 +113,6 @@ pub struct Refused {
 /// The recent refusals with one detail.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct RefusedCase {
     pub detail: String,
     pub count: u64,

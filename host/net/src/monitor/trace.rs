@@ -15,7 +15,6 @@ pub struct TraceContext {
 
 /// The ids of a request in a trace that is recorded.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Span {
     pub trace: [u8; 16],
     pub id: u64,

@@ -12,7 +12,6 @@ use crate::limits::RECORDS_QUEUED_MAX;
 
 /// Which requests a watcher gets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Interest {
     /// Those to one service, each of them once.
     Service { id: ServiceId, per_second: u32 },

@@ -14,7 +14,6 @@ const SHORT_LIVED_FLAGS: u32 = 0x01 | 0x08 | 0x20;
 
 /// An address of a network interface.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct InterfaceAddress {
     pub interface: String,
     /// The address, with the length of the prefix of its subnet.

@@ -206,8 +206,6 @@ impl Account {
 mod tests {
     use std::sync::Arc;
 
-    use minicloud_core::filled;
-
     use super::*;
     use crate::load::Load;
 
@@ -218,11 +216,12 @@ mod tests {
             (
                 NodeId(node),
                 Cause::NoRoute,
-                filled!(RefusedCase {
+                RefusedCase {
                     detail,
                     count,
-                    age_ms
-                }),
+                    age_ms,
+                    ..RefusedCase::default()
+                },
             )
         };
         let mut load = Load::default();

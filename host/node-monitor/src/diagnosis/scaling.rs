@@ -1,6 +1,5 @@
 //! What the autoscaler needs to know about a service, and how `why` explains sleep, autoscaling and schedules.
 use minicloud_core::automation::{RunState, Sample};
-use minicloud_core::filled;
 use minicloud_core::plan::room_for;
 use minicloud_core::state::{Availability, Service};
 
@@ -39,7 +38,7 @@ impl Situation {
         let computes = load.cores > COMPUTING_SHARE_MIN * active.min(f64::from(running));
         let mut targets = self.load.calls_of(service.id).filter_map(|(to, _)| to);
         let calls_others = targets.any(|to| to != service.id);
-        filled!(Sample {
+        Sample {
             running,
             is_starting: tasks()
                 .any(|task| task.is_live() && !self.state.serves(task) && self.is_starting(task)),
@@ -56,7 +55,8 @@ impl Situation {
             } else {
                 room_for(&self.state, service, most)
             },
-        })
+            ..Sample::default()
+        }
     }
 
     fn are_nodes_busy(&self, service: &Service) -> bool {

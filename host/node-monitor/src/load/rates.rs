@@ -1,10 +1,8 @@
 //! The requests of a flow in one second, with their latency.
 use minicloud_client::types::Traffic;
-use minicloud_core::filled;
 use minicloud_net::monitor::{BUCKET_BOUNDS_US, Counts};
 
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Rates {
     pub requests: f64,
     pub errors: f64,
@@ -73,12 +71,13 @@ impl Rates {
     }
 
     pub fn traffic(&self) -> Traffic {
-        filled!(Traffic {
+        Traffic {
             requests_per_second: self.requests,
             errors_per_second: self.errors,
             latency_ms: self.mean().map(|seconds| seconds * 1e3),
             latency_p95_ms: self.quantile(0.95).map(|seconds| seconds * 1e3),
-        })
+            ..Traffic::default()
+        }
     }
 }
 

@@ -9,7 +9,6 @@ use crate::diagnosis::Situation;
 use crate::diagnosis::copies::available;
 
 #[derive(Clone, Copy, Debug, Default)]
-#[non_exhaustive]
 pub struct Raft {
     pub term: u64,
     pub voters: usize,

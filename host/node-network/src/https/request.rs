@@ -12,7 +12,6 @@ use http::header::CACHE_CONTROL;
 use http::request::Parts;
 use http::{HeaderValue, Method, Request, Response, StatusCode};
 use hyper::body::Incoming;
-use minicloud_core::filled;
 use minicloud_core::id::ServiceId;
 use minicloud_core::view::{HttpsView, Routes};
 use minicloud_net::RouteEntry;
@@ -94,11 +93,10 @@ pub(super) async fn answer(
         client.proxy.switch.monitor(),
         client.origin.side == Side::Outside,
     );
-    let point = || {
-        filled!(Point {
-            side: monitor::Side::Route,
-            is_outside
-        })
+    let point = || Point {
+        side: monitor::Side::Route,
+        is_outside,
+        ..Point::default()
     };
     let is_measured = request.uri().path() != HEALTH_PATH;
     let mut seen = Seen {

@@ -13,7 +13,6 @@ const TIME_MAX: Timestamp = Timestamp(253_402_300_799_000);
 
 /// A certificate that is not valid at the time `now`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Untimely {
     now: Timestamp,
     /// The closest time at which the certificate is valid.

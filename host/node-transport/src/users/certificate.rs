@@ -20,7 +20,6 @@ const AUTHORITY_NAME: &str = "minicloud user authority";
 
 /// The content of a certificate that the authority of the users has signed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct UserCertificate {
     pub user: UserId,
     pub generation: u32,

@@ -9,7 +9,6 @@ use std::sync::Arc;
 use minicloud_backup::continuous::Catalog;
 use minicloud_backup::s3::while_busy;
 use minicloud_client::types::{BucketAccess, VerifiedBackup};
-use minicloud_core::filled;
 use tokio_util::sync::CancellationToken;
 
 use super::restore::{Restore, Until, choose};
@@ -151,10 +150,11 @@ fn list(staged: &Staged, cancelled: &CancellationToken) -> io::Result<Listing> {
 }
 
 fn differences(expected: &Listing, found: &Listing) -> VerifiedBackup {
-    let mut result = filled!(VerifiedBackup {
+    let mut result = VerifiedBackup {
         files: found.len() as u64,
         bytes: found.values().map(|entry| entry.length).sum(),
-    });
+        ..VerifiedBackup::default()
+    };
     for path in BTreeSet::from_iter(expected.keys().chain(found.keys())) {
         if expected.get(path) == found.get(path) {
             continue;

@@ -19,7 +19,6 @@ use crate::record::{decode, invalid};
 use crate::stage::{Stage, Staged, Stages};
 use crate::tree::Tree;
 
-#[non_exhaustive]
 pub struct Restored {
     pub staged: Staged,
     /// The time of the last change that it contains, or of its base.

@@ -4,7 +4,6 @@ use axum::extract::Path;
 use minicloud_client::types::{Changed, PlannedMove, Rebalance, RunStarted};
 use minicloud_core::automation::AutomationCommand;
 use minicloud_core::command::Command;
-use minicloud_core::filled;
 use minicloud_core::id::ServiceId;
 use minicloud_core::plan::{Move, moves};
 use minicloud_core::state::ClusterState;
@@ -48,7 +47,10 @@ pub async fn run(api: State, Path(name): Path<String>) -> Result<Json<RunStarted
             .find(|run| run.template_version > index);
         started.map_or(row.runs.next_number(), |run| run.number)
     });
-    Ok(Json(filled!(RunStarted { number })))
+    Ok(Json(RunStarted {
+        number,
+        ..RunStarted::default()
+    }))
 }
 
 #[utoipa::path(
@@ -130,7 +132,7 @@ pub async fn rebalance(
 
 fn describe(state: &ClusterState, Move { task, from, to, .. }: Move) -> PlannedMove {
     let row = state.tasks.get(&task);
-    filled!(PlannedMove {
+    PlannedMove {
         id: task,
         task: row.map(|row| state.task_name(row)).unwrap_or_default(),
         from: node_name(state, Some(from)).unwrap_or_default(),
@@ -140,7 +142,8 @@ fn describe(state: &ClusterState, Move { task, from, to, .. }: Move) -> PlannedM
             .flat_map(|row| state.template(row).volumes())
             .cloned()
             .collect(),
-    })
+        ..PlannedMove::default()
+    }
 }
 
 fn find(state: &ClusterState, name: &str) -> Result<ServiceId, ApiError> {

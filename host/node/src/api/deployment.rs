@@ -16,7 +16,6 @@ use minicloud_client::types::{
     RollbackStack,
 };
 use minicloud_core::deployment::{Deployment, DeploymentCommand, Step};
-use minicloud_core::filled;
 use minicloud_core::id::{DeploymentId, ServiceId};
 use minicloud_core::state::ClusterState;
 use minicloud_core::version::ClusterVersion;
@@ -287,16 +286,15 @@ fn summary(api: &Context, state: &ClusterState, row: &Deployment) -> DeploymentS
         failure.log.clear();
     }
 
-    let service = |step: &Step| {
-        filled!(DeployedService {
-            name: step.name.clone(),
-            id: step.action.map(|_| step.service),
-            image: step.spec.as_ref().map(|spec| spec.task.image.clone()),
-            action: step.action,
-            undo: step.undo,
-        })
+    let service = |step: &Step| DeployedService {
+        name: step.name.clone(),
+        id: step.action.map(|_| step.service),
+        image: step.spec.as_ref().map(|spec| spec.task.image.clone()),
+        action: step.action,
+        undo: step.undo,
+        ..DeployedService::default()
     };
-    filled!(DeploymentSummary {
+    DeploymentSummary {
         id: row.id,
         stack: row.stack.clone(),
         number: row.number,
@@ -311,5 +309,6 @@ fn summary(api: &Context, state: &ClusterState, row: &Deployment) -> DeploymentS
         failure,
         removed_files: row.removed_files.clone(),
         revision: row.revision,
-    })
+        ..DeploymentSummary::default()
+    }
 }

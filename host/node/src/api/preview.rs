@@ -11,7 +11,6 @@ use axum::extract::Path;
 use minicloud_client::types::{
     Changed, DeployPreview, PreviewAddress, PreviewQuery, PreviewSummary, UpdatePreview,
 };
-use minicloud_core::filled;
 use minicloud_core::id::PreviewId;
 use minicloud_core::preview::{Allowance, Preview, PreviewCommand, PreviewSettings};
 use minicloud_core::spec::{HttpRoute, RoutePorts};
@@ -281,11 +280,10 @@ async fn port(api: &Context, state: &ClusterState) -> u16 {
 
 fn summary(api: &Context, state: &ClusterState, row: &Preview, port: u16) -> PreviewSummary {
     let routes = routes_of(state, row);
-    let address = |(service, route): &(&str, &HttpRoute)| {
-        filled!(PreviewAddress {
-            service: (*service).to_owned(),
-            url: service::url(&route.host, port, &route.path)
-        })
+    let address = |(service, route): &(&str, &HttpRoute)| PreviewAddress {
+        service: (*service).to_owned(),
+        url: service::url(&route.host, port, &route.path),
+        ..PreviewAddress::default()
     };
 
     let is_owner = api
@@ -313,7 +311,7 @@ fn summary(api: &Context, state: &ClusterState, row: &Preview, port: u16) -> Pre
         (failure.task, failure.log) = (None, Vec::new());
     }
 
-    filled!(PreviewSummary {
+    PreviewSummary {
         id: row.id,
         name: row.name.clone(),
         stack: row.stack.clone(),
@@ -332,5 +330,6 @@ fn summary(api: &Context, state: &ClusterState, row: &Preview, port: u16) -> Pre
         created_at_ms: row.created_at,
         expires_at_ms: row.expires_at,
         revision: row.revision,
-    })
+        ..PreviewSummary::default()
+    }
 }

@@ -24,7 +24,6 @@ use axum::response::{IntoResponse, Response};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use minicloud_core::access::{Identity, Provider, SsoCommand, User};
-use minicloud_core::filled;
 use minicloud_core::id::{FileId, SessionId};
 use minicloud_core::limits::DASHBOARD_LOGIN_LIFE;
 use minicloud_core::monitoring::Session;
@@ -200,7 +199,10 @@ impl Visit {
         let code = self
             .add_session(
                 claimed.person,
-                filled!(Session { is_exposed }),
+                Session {
+                    is_exposed,
+                    ..Session::default()
+                },
                 DASHBOARD_LOGIN_LIFE.as_millis() as u64,
             )
             .await?;
@@ -306,9 +308,10 @@ impl Visit {
     }
 
     fn context(&self, person: &Identity) -> Context {
-        let user = filled!(User {
-            name: person.name().to_owned()
-        });
+        let user = User {
+            name: person.name().to_owned(),
+            ..User::default()
+        };
         Context::new(
             self.shared.clone(),
             Caller::User(Arc::new(user), SocketAddr::new(self.client, 0)),

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use axum::Json;
 use minicloud_client::types::{Changed, SetProvider, SignedIn, SsoName, SsoSummary};
 use minicloud_core::access::{SsoCommand, SsoRule};
-use minicloud_core::filled;
 use minicloud_core::limits::DASHBOARD_SESSION_LIFE;
 use minicloud_core::state::ClusterState;
 use minicloud_core::version::ClusterVersion;
@@ -51,13 +50,14 @@ pub async fn show(api: State) -> Result<Json<SsoSummary>, ApiError> {
 
     let sso = state.sso();
     let provider = sso.provider.as_ref();
-    Ok(Json(filled!(SsoSummary {
+    Ok(Json(SsoSummary {
         issuer: provider.map(|it| it.issuer.clone()),
         client_id: provider.map(|it| it.client_id.clone()),
         redirect_url: provider.map(|it| it.redirect_url.clone()),
         rules: sso.rules.clone(),
         people: people.into_values().collect(),
-    })))
+        ..SsoSummary::default()
+    }))
 }
 
 #[utoipa::path(

@@ -15,7 +15,6 @@ use minicloud_core::automation::{
     AutomationCommand, BackupOutcome, BackupPlan, SavedBackup, ScheduledBackups,
 };
 use minicloud_core::command::Command;
-use minicloud_core::filled;
 use minicloud_core::id::Index;
 use minicloud_core::state::ClusterState;
 use minicloud_core::time::Timestamp;
@@ -83,10 +82,9 @@ pub async fn run(uploader: Uploader) {
 
         let outcome = back_up(&uploader, &cluster, &backups, now)
             .await
-            .unwrap_or_else(|error| {
-                filled!(BackupOutcome {
-                    problem: Some(format!("{error:#}"))
-                })
+            .unwrap_or_else(|error| BackupOutcome {
+                problem: Some(format!("{error:#}")),
+                ..BackupOutcome::default()
             });
         match &outcome.problem {
             Some(problem) => warn!(problem, "the scheduled backup has a problem"),
@@ -146,12 +144,17 @@ async fn back_up(
                 )
             }),
     };
-    let last = Some(filled!(SavedBackup {
+    let last = Some(SavedBackup {
         url: format!("{}/{name}", plan.url),
         at,
-        bytes
-    }));
-    Ok(filled!(BackupOutcome { last, problem }))
+        bytes,
+        ..SavedBackup::default()
+    });
+    Ok(BackupOutcome {
+        last,
+        problem,
+        ..BackupOutcome::default()
+    })
 }
 
 /// Returns `None` if the server does not say. The next backup then shows the reason.

@@ -38,7 +38,6 @@ pub enum Start {
 
 /// What the user changes when an existing node starts. The default changes nothing.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Reopen {
     /// Replaces the stored addresses.
     pub addresses: Option<Addresses>,

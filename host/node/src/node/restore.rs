@@ -48,7 +48,6 @@ pub struct RestoreOptions {
 }
 
 /// What a restore has done.
-#[non_exhaustive]
 pub struct RestoreReport {
     pub summary: BackupSummary,
     /// The volumes that had a continuous backup, and no copy on a worker that stays.

@@ -20,7 +20,6 @@ static CHANGE: Mutex<()> = Mutex::new(());
 
 /// The settings of a node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Settings {
     pub addresses: Addresses,
     #[serde(default, skip_serializing_if = "MetricsListen::is_default")]

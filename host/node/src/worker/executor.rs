@@ -134,7 +134,6 @@ pub type LogFn = Arc<dyn Fn(LogStream, &[u8]) + Send + Sync>;
 
 /// A task that is ready to start: its assignment, and what the node has prepared for it.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Launch {
     /// Contains the template, with all settings of the task.
     pub assigned: Arc<AssignedTask>,

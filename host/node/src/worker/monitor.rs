@@ -9,7 +9,6 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use minicloud_client::types::NodeUsage;
-use minicloud_core::filled;
 use minicloud_core::id::{NodeId, ServiceId, TaskId, VolumeId};
 use minicloud_core::task::TaskUsage;
 use minicloud_core::time::Timestamp;
@@ -87,7 +86,7 @@ impl Reporter {
                 .push(problem);
         }
 
-        filled!(Report {
+        Report {
             started_at: self.started_at,
             usage: (self.usage)(),
             flows: self.switch.monitor().counts(exists).into_iter().collect(),
@@ -101,7 +100,8 @@ impl Reporter {
             export_problem: self.exporter.problem(),
             export_rejection: self.exporter.rejection(),
             dropped: self.exporter.dropped.load(Ordering::Relaxed),
-        })
+            ..Report::default()
+        }
     }
 
     fn services(&self, exists: impl Fn(ServiceId) -> bool) -> BTreeMap<ServiceId, ServiceReport> {
@@ -151,7 +151,14 @@ impl Reporter {
         {
             let (problem, backup) = (copies.problem(id), copies.backup_progress(id));
             if problem.is_some() || backup.is_some() {
-                reports.insert(id, filled!(VolumeReport { problem, backup }));
+                reports.insert(
+                    id,
+                    VolumeReport {
+                        problem,
+                        backup,
+                        ..VolumeReport::default()
+                    },
+                );
             }
         }
         reports

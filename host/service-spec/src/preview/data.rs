@@ -7,7 +7,6 @@ use std::sync::Arc;
 
 use minicloud_core::automation::Automation;
 use minicloud_core::deployment::Step;
-use minicloud_core::filled;
 use minicloud_core::id::NetworkId;
 use minicloud_core::preview::{Preview, VolumeClone};
 use minicloud_core::spec::{EgressRule, MountKind, NetworkAttachment, ServiceMode, ServiceSpec};
@@ -51,11 +50,12 @@ pub fn clones(
                 other.source
             )));
         }
-        clones.push(filled!(VolumeClone {
+        clones.push(VolumeClone {
             source,
             target,
-            is_scrubbed
-        }));
+            is_scrubbed,
+            ..VolumeClone::default()
+        });
     }
     Ok(clones)
 }
@@ -95,7 +95,7 @@ pub fn scrub_steps(
                 .insert(TIMEOUT_VARIABLE.0.to_owned(), TIMEOUT_VARIABLE.1.to_owned());
             spec.task.request_timeout_ms = Some(0);
         }
-        steps.push(filled!(Step {
+        steps.push(Step {
             name: spec.name.clone(),
             spec: Some(Arc::new(spec)),
             group: if step.spec.is_some() {
@@ -103,7 +103,8 @@ pub fn scrub_steps(
             } else {
                 0
             },
-        }));
+            ..Step::default()
+        });
     }
     Ok(steps)
 }

@@ -6,7 +6,6 @@ use clap::Args;
 use minicloud_client::Client;
 use minicloud_client::types::{BackupSchedule, Base64, SetBackupSchedule};
 use minicloud_core::automation::Calendar;
-use minicloud_core::filled;
 use minicloud_core::time::Timestamp;
 
 use crate::backup::{PassphraseArgs, bucket};
@@ -97,7 +96,7 @@ impl Schedule {
         bucket.key = Base64(self.passphrase.get_new()?.as_bytes().to_vec());
 
         let is_default = self.volume.is_empty() && !self.no_volumes;
-        let request = filled!(SetBackupSchedule {
+        let request = SetBackupSchedule {
             bucket,
             schedule: times.to_owned(),
             timezone: self.timezone.clone(),
@@ -106,7 +105,8 @@ impl Schedule {
             all_volumes: self.all_volumes || (is_default && super::omits_volumes(client).await?),
             no_volumes: self.no_volumes,
             take_over: self.take_over,
-        });
+            ..SetBackupSchedule::default()
+        };
         client.set_backup_schedule(&request).await?;
         self.first_backup(client).await
     }

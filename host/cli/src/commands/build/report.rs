@@ -53,10 +53,11 @@ mod tests {
 
     fn world(imports: &[&str], exports: &[&str]) -> World {
         let names = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect();
-        minicloud_core::filled!(World {
+        World {
             imports: names(imports),
             exports: names(exports),
-        })
+            ..World::default()
+        }
     }
 
     #[test]

@@ -8,7 +8,6 @@ use minicloud_client::Client;
 use minicloud_client::types::{
     DeployPreview, DeploymentQuery, DeploymentSummary, ErrorKind, PreviewQuery, PreviewSummary,
 };
-use minicloud_core::filled;
 use minicloud_core::preview::PreviewState;
 
 use super::Deploy;
@@ -97,9 +96,10 @@ async fn start(
         }
 
         let all = client
-            .previews(&filled!(PreviewQuery {
-                stack: Some(origin.to_owned())
-            }))
+            .previews(&PreviewQuery {
+                stack: Some(origin.to_owned()),
+                ..PreviewQuery::default()
+            })
             .await?;
         let mut last = all.into_iter().find(|preview| preview.stack == stack);
         while let Some(busy) =
@@ -160,7 +160,10 @@ async fn until_open(
         );
     }
 
-    let query = filled!(DeploymentQuery { id: Some(id) });
+    let query = DeploymentQuery {
+        id: Some(id),
+        ..DeploymentQuery::default()
+    };
     let Some(branch) = persist(async || client.deployments(&stack, &query).await)
         .await?
         .unwrap_or_default()
@@ -182,9 +185,10 @@ async fn until_open(
     }
     warn(&Vec::from_iter(problems));
 
-    let query = filled!(PreviewQuery {
-        id: Some(preview.id)
-    });
+    let query = PreviewQuery {
+        id: Some(preview.id),
+        ..PreviewQuery::default()
+    };
     persist(async || client.previews(&query).await)
         .await?
         .pop()

@@ -3,7 +3,6 @@
 use clap::Args;
 use minicloud_client::Client;
 use minicloud_client::types::DifferenceQuery;
-use minicloud_core::filled;
 
 use crate::format::choice::TextOrJson;
 use crate::format::render::{difference, print_json};
@@ -36,7 +35,14 @@ impl Diff {
             self.numbers.iter().rev().nth(1).copied(),
         );
         let services = client
-            .stack_differences(&self.stack, &filled!(DifferenceQuery { from, to }))
+            .stack_differences(
+                &self.stack,
+                &DifferenceQuery {
+                    from,
+                    to,
+                    ..DifferenceQuery::default()
+                },
+            )
             .await?;
         if self.format == TextOrJson::Json {
             return print_json(&services);

@@ -2,7 +2,6 @@
 use clap::Args;
 use minicloud_client::Client;
 use minicloud_client::types::RollbackStack;
-use minicloud_core::filled;
 
 use crate::flags::parse;
 use crate::project::deployment::{self, follow};
@@ -35,11 +34,12 @@ impl Rollback {
         let stack = &self.stack;
         deployment::history(client, stack).await?;
 
-        let request = filled!(RollbackStack {
+        let request = RollbackStack {
             id: Some(deployment::new_id()),
             number: self.number,
-            timeout_ms: self.timeout
-        });
+            timeout_ms: self.timeout,
+            ..RollbackStack::default()
+        };
         let started =
             deployment::persist(async || client.roll_back_stack(stack, &request).await).await;
         let started = started.map_err(|error| deployment::not_started(error, stack))?;

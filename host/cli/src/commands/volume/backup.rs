@@ -5,7 +5,6 @@ use anyhow::{Context, bail};
 use clap::{Args, Subcommand};
 use minicloud_client::types::{SetVolumeBackup, VerifiedBackup, VerifyBackup};
 use minicloud_client::{Client, ClientError};
-use minicloud_core::filled;
 use minicloud_core::version::ClusterVersion;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -74,11 +73,12 @@ impl BackupFlags {
     }
 
     pub async fn apply(&self, client: &Client, name: &str) -> anyhow::Result<()> {
-        let mut request = filled!(SetVolumeBackup {
+        let mut request = SetVolumeBackup {
             retention_ms: self.backup_retention,
             interval_ms: self.backup_interval,
             take_over: self.take_over.then_some(true),
-        });
+            ..SetVolumeBackup::default()
+        };
 
         match self.backup.as_deref() {
             None if !self.has_settings() => return Ok(()),
@@ -164,7 +164,10 @@ impl Verify {
             )
         })?;
         let bucket = bucket::open(&backup.url, &self.passphrase).await?;
-        let request = filled!(VerifyBackup { bucket });
+        let request = VerifyBackup {
+            bucket,
+            ..VerifyBackup::default()
+        };
         let result = client.verify_volume_backup(name, &request).await?;
 
         match self.format {

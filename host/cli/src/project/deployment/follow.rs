@@ -3,7 +3,6 @@ use anyhow::{Context, anyhow};
 use minicloud_client::types::{DeployedService, DeploymentQuery, DeploymentSummary};
 use minicloud_client::{Client, ClientError};
 use minicloud_core::deployment::{DeploymentState, StepAction};
-use minicloud_core::filled;
 
 use super::persist;
 use crate::project::files::title;
@@ -45,10 +44,11 @@ pub(super) async fn next(
     client: &Client,
     last: &DeploymentSummary,
 ) -> Result<Option<DeploymentSummary>, ClientError> {
-    let query = filled!(DeploymentQuery {
+    let query = DeploymentQuery {
         id: Some(last.id),
-        after: Some(last.revision)
-    });
+        after: Some(last.revision),
+        ..DeploymentQuery::default()
+    };
     let found = persist(async || client.deployments(&last.stack, &query).await).await?;
     Ok(found.unwrap_or_default().pop())
 }

@@ -26,7 +26,6 @@ pub struct Leader {
 
 /// The data with which a leader starts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub struct Origin {
     /// The epoch in which it has last followed, or its own if it did not start as a follower.
     pub epoch: u64,
@@ -57,7 +56,6 @@ enum Stage {
 
 /// The answer to a copy that has connected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Greeting {
     /// It drops all later entries, and continues from this position.
     Resume(u64),

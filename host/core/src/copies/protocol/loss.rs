@@ -34,7 +34,6 @@ use crate::id::NodeId;
 
 /// Why a copy must not lead.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Loss {
     Missing,
     /// Some of its files are missing or too short.

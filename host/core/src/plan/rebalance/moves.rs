@@ -20,7 +20,6 @@ use super::super::slots::{is_good, stops_first};
 const CANDIDATES_MAX: usize = 200;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Move {
     pub task: TaskId,
     pub from: NodeId,

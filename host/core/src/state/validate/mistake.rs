@@ -6,7 +6,6 @@ use crate::command::Rejection;
 
 /// Why a spec is invalid in every cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Mistake {
     pub setting: Option<Setting>,
     /// The index of the wrong entry, if the setting is a list.
@@ -18,7 +17,6 @@ pub struct Mistake {
 
 /// A part of a spec.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Setting {
     Name,
     Labels,

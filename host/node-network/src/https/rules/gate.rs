@@ -32,7 +32,6 @@ pub const GATE_QUESTIONS: &str = "/gate/";
 const OWN_PAGES: [&str; 3] = ["callback", "link", "signout"];
 
 /// The headers between a node and a manager.
-#[non_exhaustive]
 pub struct GateHeader;
 
 impl GateHeader {

@@ -4,7 +4,6 @@ use minicloud_client::types::{
     BACKUP_PAUSED, BackupSchedule, Changed, CreateBackup, ErrorKind, SetBackupSchedule,
 };
 use minicloud_core::automation::{AutomationCommand, BackupPlan, Schedule};
-use minicloud_core::filled;
 use minicloud_core::limits::BACKUP_RETENTION_DEFAULT;
 use minicloud_core::version::ClusterVersion;
 
@@ -30,11 +29,12 @@ const SUBJECT: &str = "scheduled backups need";
 pub async fn get(api: State) -> Result<Json<BackupSchedule>, ApiError> {
     let state = api.read().await?;
     let backups = state.scheduled_backups().ok_or_else(no_schedule)?;
-    Ok(Json(filled!(BackupSchedule {
+    Ok(Json(BackupSchedule {
         plan: backups.plan.clone(),
         outcome: backups.outcome.clone(),
         next_at_ms: backups.due_at(api.clock.now()),
-    })))
+        ..BackupSchedule::default()
+    }))
 }
 
 #[utoipa::path(
@@ -53,10 +53,11 @@ pub async fn set(
 ) -> Result<Json<Changed>, ApiError> {
     let state = api.read().await?;
     check_version(&state, SUBJECT)?;
-    let schedule = filled!(Schedule {
+    let schedule = Schedule {
         expression: request.schedule,
-        timezone: request.timezone
-    });
+        timezone: request.timezone,
+        ..Schedule::default()
+    };
     schedule.calendar().map_err(ApiError::invalid)?;
     if !str::from_utf8(&request.bucket.key.0).is_ok_and(|passphrase| !passphrase.is_empty()) {
         return Err(ApiError::invalid("the backups need a passphrase in UTF-8"));
@@ -97,7 +98,7 @@ pub async fn set(
     // A leader of version 0.5 would understand the default as no volumes.
     let is_misread = volumes.is_empty() && state.cluster_version() < ClusterVersion::V0_6;
     let access = seal(&api, &state, &request.bucket).await?;
-    let plan = filled!(BackupPlan {
+    let plan = BackupPlan {
         url: request.bucket.url,
         schedule,
         retention_ms: request
@@ -106,7 +107,8 @@ pub async fn set(
         volumes,
         all_volumes: request.all_volumes || is_misread,
         no_volumes: request.no_volumes,
-    });
+        ..BackupPlan::default()
+    };
     change(
         &api,
         AutomationCommand::ScheduleBackups(Some(Box::new((plan, access)))),

@@ -15,7 +15,6 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use futures::StreamExt;
 use minicloud_client::types::{DashboardLogin, DashboardLoginQuery};
 use minicloud_core::access::{SsoCommand, User};
-use minicloud_core::filled;
 use minicloud_core::id::SessionId;
 use minicloud_core::limits::DASHBOARD_LOGIN_LIFE;
 use minicloud_core::monitoring::{MonitoringCommand, Session};
@@ -73,12 +72,13 @@ pub async fn offer(
     let is_exposed =
         !query.direct && state.dashboard_host().is_some() && state.workers_see_sessions();
     let offer = if is_exposed && state.cluster_version() >= ClusterVersion::V0_5 {
-        let session = filled!(Session {
+        let session = Session {
             id,
             user,
             secret_hash: code_hash,
-            is_exposed
-        });
+            is_exposed,
+            ..Session::default()
+        };
         SsoCommand::AddSession {
             session,
             life_ms: DASHBOARD_LOGIN_LIFE.as_millis() as u64,
@@ -104,11 +104,12 @@ pub async fn offer(
         .dashboard_host()
         .and_then(|host| certificate_problem(&state, host, api.clock.now()));
     let warnings = Vec::from_iter(problem);
-    Ok(Json(filled!(DashboardLogin {
+    Ok(Json(DashboardLogin {
         code,
         url,
-        warnings
-    })))
+        warnings,
+        ..DashboardLogin::default()
+    }))
 }
 
 /// Answers a request of a browser to the API.

@@ -2,7 +2,6 @@
 use std::collections::BTreeSet;
 
 use minicloud_core::deployment::{Deployment, DeploymentSnapshot, DeploymentState, STACK_LABEL};
-use minicloud_core::filled;
 use minicloud_core::spec::{MountKind, ServiceSpec, has_placeholder};
 use minicloud_core::state::ClusterState;
 
@@ -67,7 +66,10 @@ pub(super) fn snapshots(
 
     let has_data = |name: &String| state.volume_named(name).is_some_and(|it| it.node.is_some());
     let volumes = volumes.into_iter().filter(has_data);
-    Vec::from_iter(volumes.map(|volume| filled!(DeploymentSnapshot { volume })))
+    Vec::from_iter(volumes.map(|volume| DeploymentSnapshot {
+        volume,
+        ..DeploymentSnapshot::default()
+    }))
 }
 
 fn new_jobs<'a>(state: &ClusterState, row: &'a Deployment) -> Vec<&'a ServiceSpec> {

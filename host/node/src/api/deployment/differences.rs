@@ -6,7 +6,6 @@ use axum::Json;
 use axum::extract::Path;
 use minicloud_client::types::{DifferenceQuery, ServiceDifference};
 use minicloud_core::deployment::{Deployment, DeploymentKind, DeploymentState, StepAction};
-use minicloud_core::filled;
 use minicloud_core::spec::ServiceSpec;
 use minicloud_core::state::ClusterState;
 use minicloud_service_spec::difference::Settings;
@@ -140,11 +139,10 @@ fn of_deployment(
 
     let mut differences = compare(state, &old, &specs_after(history, number, true));
     unknown.retain(|name| differences.iter().all(|it| it.service != *name));
-    differences.extend(unknown.into_iter().map(|name| {
-        filled!(ServiceDifference {
-            service: name.to_owned(),
-            change: "changed".to_owned()
-        })
+    differences.extend(unknown.into_iter().map(|name| ServiceDifference {
+        service: name.to_owned(),
+        change: "changed".to_owned(),
+        ..ServiceDifference::default()
     }));
     differences.sort_by(|a, b| a.service.cmp(&b.service));
     Some(differences)
@@ -200,11 +198,12 @@ fn compare(state: &ClusterState, old: &Specs, new: &Specs) -> Vec<ServiceDiffere
             (None, _) => ("added", Vec::new()),
         };
         if change != "changed" || !settings.is_empty() {
-            differences.push(filled!(ServiceDifference {
+            differences.push(ServiceDifference {
                 service: (*name).to_owned(),
                 change: change.to_owned(),
-                settings
-            }));
+                settings,
+                ..ServiceDifference::default()
+            });
         }
     }
     differences

@@ -4,7 +4,6 @@ use std::sync::Arc;
 use minicloud_client::image::ImageDefaults;
 use minicloud_client::types::{CreateDeployment, DeployService, ErrorKind};
 use minicloud_core::deployment::{Deployment, DeploymentKind, Step};
-use minicloud_core::filled;
 use minicloud_core::spec::Image;
 use minicloud_core::state::ClusterState;
 use minicloud_node_transport::frame;
@@ -46,32 +45,29 @@ pub(super) async fn deployment(
         let step = step(api, service, &mut warnings).await;
         steps.push(step.map_err(|error| error.about(&format!("service {name:.100}")))?);
     }
-    steps.extend(
-        request
-            .remove
-            .into_iter()
-            .map(|name| filled!(Step { name })),
-    );
+    steps.extend(request.remove.into_iter().map(|name| Step {
+        name,
+        ..Step::default()
+    }));
 
-    let mut scrub = Vec::from_iter(
-        request
-            .scrub_needs
-            .into_iter()
-            .map(|name| filled!(Step { name })),
-    );
+    let mut scrub = Vec::from_iter(request.scrub_needs.into_iter().map(|name| Step {
+        name,
+        ..Step::default()
+    }));
     for job in request.scrub {
         let name = job.service.name.clone().unwrap_or_default();
         let step = step(api, job, &mut warnings).await.and_then(check_scrub);
         scrub.push(step.map_err(|error| error.about(&format!("service {name:.100}")))?);
     }
 
-    let mut row = filled!(Deployment {
+    let mut row = Deployment {
         stack,
         scrub,
         kind,
         steps,
-        timeout_ms: request.timeout_ms
-    });
+        timeout_ms: request.timeout_ms,
+        ..Deployment::default()
+    };
     (row.origin.commit, row.origin.file) = (request.commit, request.file);
     if kind == DeploymentKind::Deploy && !request.no_snapshot {
         row.snapshots = databases::snapshots(api, &api.cluster()?.state(), &row, &mut warnings);
@@ -97,12 +93,13 @@ async fn step(
     let (spec, of_spec) = described_spec(api, &state, wanted.service, image, defaults).await?;
     warnings.extend(of_spec);
 
-    Ok(filled!(Step {
+    Ok(Step {
         name: spec.name.clone(),
         spec: Some(Arc::new(spec)),
         group: wanted.group,
         is_awaited: wanted.is_awaited,
-    }))
+        ..Step::default()
+    })
 }
 
 /// No deployment of the stack applies this spec, so a mistake would show only in the next preview.

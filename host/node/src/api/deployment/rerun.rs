@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use minicloud_core::command::Command;
 use minicloud_core::deployment::{Deployment, STACK_LABEL, Step};
-use minicloud_core::filled;
 use minicloud_core::spec::{RestartCondition, ServiceSpec};
 use minicloud_core::state::{ClusterState, Service};
 
@@ -108,16 +107,18 @@ fn plan(api: &Context, state: &ClusterState, job: &ServiceSpec) -> Option<Deploy
     // Even a version that has run before meets other data now, so it must count as a new one.
     let mut job = job.clone();
     job.task.force_update = u64::MAX;
-    let step = filled!(Step {
+    let step = Step {
         name: job.name.clone(),
         spec: Some(Arc::new(job)),
         is_awaited: true,
-    });
-    let mut row = filled!(Deployment {
+        ..Step::default()
+    };
+    let mut row = Deployment {
         stack: stack.clone(),
         number: state.history_of(stack).last().map_or(0, |row| row.number),
         steps: vec![step],
-    });
+        ..Deployment::default()
+    };
     row.snapshots = databases::snapshots(api, state, &row, &mut Vec::new());
     Some(row)
 }

@@ -2,7 +2,6 @@
 use std::future::pending;
 use std::sync::Arc;
 
-use minicloud_core::filled;
 use minicloud_core::monitoring::MonitoringSettings;
 use minicloud_core::time::Timestamp;
 use minicloud_node_monitor::access_log;
@@ -52,12 +51,13 @@ pub(super) async fn metrics(shared: &Shared) -> (Metrics, Timestamp) {
         let situation =
             situation::current(&shared.monitoring.monitor, &cluster, 2 * POLL_INTERVAL).await;
         let leadership = *cluster.leadership().borrow();
-        let raft = filled!(Raft {
+        let raft = Raft {
             term: leadership.term,
             voters: cluster.voters().len(),
             has_leader: leadership.leader.is_some() && situation.missing_managers.is_empty(),
             is_leader: leadership.leading,
-        });
+            ..Raft::default()
+        };
         of_cluster = Some((situation, raft));
     }
 

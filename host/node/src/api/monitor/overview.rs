@@ -10,7 +10,6 @@ use minicloud_client::types::{
 };
 use minicloud_core::access::Object;
 use minicloud_core::access::UserRole;
-use minicloud_core::filled;
 use minicloud_core::id::{NodeId, ServiceId};
 use minicloud_core::state::{ClusterState, Node, Service, Task};
 use minicloud_node_monitor::diagnosis::Situation;
@@ -123,7 +122,7 @@ fn describe(api: &Context, situation: &Situation, leader: Option<NodeId>) -> Ove
     let mut services = Vec::from_iter(services.map(|service| of_service(api, situation, service)));
     services.sort_by(|a, b| a.summary.name.cmp(&b.summary.name));
 
-    filled!(Overview {
+    Overview {
         now_ms: situation.now,
         cluster_id: api.peers.local().cluster(),
         manager: api.hostname.clone(),
@@ -142,7 +141,8 @@ fn describe(api: &Context, situation: &Situation, leader: Option<NodeId>) -> Ove
         routes: routes(api, situation),
         certificates: certificate::listed(state, situation.now),
         problems: situation.problems(),
-    })
+        ..Overview::default()
+    }
 }
 
 fn of_node(
@@ -164,7 +164,7 @@ fn of_node(
         situation.state.tasks_of_node(node.id),
         load.and_then(|load| load.report.disk),
     );
-    let facts = filled!(NodeFacts {
+    let facts = NodeFacts {
         version: node.description.version.clone(),
         tasks_running: tasks.filter(|task| situation.state.serves(task)).count(),
         cores: f64::from(node.description.cpu_millis) / 1e3,
@@ -173,7 +173,8 @@ fn of_node(
         memory_bytes: load.and_then(|load| load.report.usage.memory_bytes),
         disk_free_bytes: disk.map(|disk| disk.free_bytes),
         disk_total_bytes: disk.map(|disk| disk.total_bytes),
-    });
+        ..NodeFacts::default()
+    };
     NodeOverview::new(node::summary(api, node, &[(node.id, status)].into()), facts)
 }
 
@@ -190,7 +191,7 @@ fn of_service(api: &Context, situation: &Situation, service: &Service) -> Servic
         rerun::runs_once(state, service),
     );
     let secrets = service.spec.task.secrets.iter().filter(|_| is_own);
-    let facts = filled!(ServiceFacts {
+    let facts = ServiceFacts {
         stack: STACK_LABELS
             .iter()
             .find_map(|key| service.spec.labels.get(*key))
@@ -211,7 +212,8 @@ fn of_service(api: &Context, situation: &Situation, service: &Service) -> Servic
         requests_queued: load.queued,
         cores_used: load.cores,
         memory_bytes: load.memory_bytes,
-    });
+        ..ServiceFacts::default()
+    };
     ServiceOverview::new(summary, facts)
 }
 
@@ -220,14 +222,13 @@ fn stacks(api: &Context, state: &ClusterState) -> Vec<StackOverview> {
     rows.sort_by_key(|row| (&row.stack, Reverse(row.number)));
     rows.dedup_by_key(|row| row.stack.clone());
 
-    let stacks = rows.into_iter().map(|newest| {
-        filled!(StackOverview {
-            name: newest.stack.clone(),
-            state: newest.state,
-            is_own: api
-                .limits()
-                .is_none_or(|grants| grants.check_deploys(state, &newest.stack).is_ok()),
-        })
+    let stacks = rows.into_iter().map(|newest| StackOverview {
+        name: newest.stack.clone(),
+        state: newest.state,
+        is_own: api
+            .limits()
+            .is_none_or(|grants| grants.check_deploys(state, &newest.stack).is_ok()),
+        ..StackOverview::default()
     });
     stacks.collect()
 }
@@ -235,11 +236,12 @@ fn stacks(api: &Context, state: &ClusterState) -> Vec<StackOverview> {
 fn calls(Situation { state, load, .. }: &Situation) -> Vec<Call> {
     let name = |end: Option<ServiceId>| end.map_or(Some(None), |id| name_of(state, id).map(Some));
     let calls = load.calls.iter().filter_map(|((from, to), rates)| {
-        Some(filled!(Call {
+        Some(Call {
             from: name(*from)?,
             to: name(*to)?,
-            traffic: rates.traffic()
-        }))
+            traffic: rates.traffic(),
+            ..Call::default()
+        })
     });
 
     let mut calls = Vec::from_iter(calls);
@@ -276,14 +278,13 @@ fn routes(api: &Context, situation: &Situation) -> Vec<RouteOverview> {
         .values()
         .filter(|service| !service.removing)
     {
-        routes.extend(service.spec.routes.iter().map(|route| {
-            filled!(RouteOverview {
-                host: route.host.clone(),
-                path: route.path.clone(),
-                service: service.spec.name.clone(),
-                url: port.map(|port| service::url(&route.host, port, &route.path)),
-                problem: situation.uncertified.get(&route.host).cloned(),
-            })
+        routes.extend(service.spec.routes.iter().map(|route| RouteOverview {
+            host: route.host.clone(),
+            path: route.path.clone(),
+            service: service.spec.name.clone(),
+            url: port.map(|port| service::url(&route.host, port, &route.path)),
+            problem: situation.uncertified.get(&route.host).cloned(),
+            ..RouteOverview::default()
         }));
     }
     routes.sort_by(|a, b| (&a.host, &a.path, &a.service).cmp(&(&b.host, &b.path, &b.service)));
@@ -325,12 +326,13 @@ fn page(
         .iter()
         .skip(query.offset)
         .take(query.limit.unwrap_or(TASK_PAGE_DEFAULT).min(TASK_PAGE_MAX));
-    filled!(TaskPage {
+    TaskPage {
         total: tasks.len(),
         tasks: shown
             .map(|row| task::summary(state, row, &BTreeMap::new()))
             .collect(),
-    })
+        ..TaskPage::default()
+    }
 }
 
 fn name_of(state: &ClusterState, id: ServiceId) -> Option<String> {

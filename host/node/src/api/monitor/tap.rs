@@ -10,7 +10,6 @@ use bytes::Bytes;
 use futures::future::join_all;
 use minicloud_client::types::{TapLine, TappedRequest};
 use minicloud_core::access::Object;
-use minicloud_core::filled;
 use minicloud_core::id::{Index, NodeId, ServiceId};
 use minicloud_core::state::{ClusterState, NodeStatus};
 use minicloud_core::time::Timestamp;
@@ -178,7 +177,7 @@ impl Callers {
             .client
             .map(|ip| self.1.get(&ip).cloned().unwrap_or_else(|| ip.to_string()));
         let is_http = !record.method.is_empty();
-        filled!(TappedRequest {
+        TappedRequest {
             at_ms: Timestamp(record.began_us / 1_000),
             caller: caller.unwrap_or_default(),
             task: record
@@ -189,6 +188,7 @@ impl Callers {
             path: is_http.then(|| record.path.clone()),
             status: record.status,
             duration_us: record.duration_us,
-        })
+            ..TappedRequest::default()
+        }
     }
 }

@@ -7,7 +7,6 @@ use std::sync::Arc;
 
 use minicloud_client::types::{CopyVolume, RunSql};
 use minicloud_core::deployment::STACK_LABEL;
-use minicloud_core::filled;
 use minicloud_core::id::PreviewId;
 use minicloud_core::preview::{
     CLONE_LABEL, Preview, PreviewCommand, PreviewState, PreviewStep, VolumeClone,
@@ -172,10 +171,11 @@ async fn compact(api: &Context, row: &Preview) -> Result<(), ApiError> {
         .filter(|service| sql::is_database(api, service))
     {
         for statement in COMPACTION {
-            let request = filled!(RunSql {
+            let request = RunSql {
                 sql: statement.to_owned(),
-                write: true
-            });
+                write: true,
+                ..RunSql::default()
+            };
             let result = sql::execute(api, &state, service, &request).await?;
             let is_busy = result
                 .rows

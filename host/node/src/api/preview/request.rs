@@ -6,7 +6,6 @@ use std::sync::Arc;
 use minicloud_client::image::{ImageDefaults, Reference};
 use minicloud_client::types::{DeployPreview, PreviewService};
 use minicloud_core::deployment::{Deployment, Step};
-use minicloud_core::filled;
 use minicloud_core::id::{DeploymentId, PreviewId, ServiceId};
 use minicloud_core::limits::PREVIEW_LIFE_DEFAULT;
 use minicloud_core::preview::{Preview, PreviewState, PreviewUpdate};
@@ -62,11 +61,12 @@ pub(super) async fn plan(
             .await
             .map_err(|error| error.about(&format!("service {name:.100}")))?
         {
-            steps.push(filled!(Step {
+            steps.push(Step {
                 name: spec.name.clone(),
                 group: wanted.deploy.group,
-                is_awaited: wanted.deploy.is_awaited
-            }));
+                is_awaited: wanted.deploy.is_awaited,
+                ..Step::default()
+            });
             specs.push(spec);
         }
     }
@@ -126,9 +126,10 @@ pub(super) async fn plan(
     }
     for old in state.services_of_stack(&row.stack).filter(|_| !resets) {
         if steps.iter().all(|step| step.name != old.spec.name) {
-            steps.push(filled!(Step {
-                name: old.spec.name.clone()
-            }));
+            steps.push(Step {
+                name: old.spec.name.clone(),
+                ..Step::default()
+            });
         }
     }
     let mut branch = deployment(api, state, &row, row.deployment, steps);
@@ -136,12 +137,13 @@ pub(super) async fn plan(
     check_size(state, &branch)?;
     new.waiting = Some(Arc::new(branch));
 
-    let update = filled!(PreviewUpdate {
+    let update = PreviewUpdate {
         preview: new,
         resets,
         networks: objects.networks,
-        files: objects.files
-    });
+        files: objects.files,
+        ..PreviewUpdate::default()
+    };
     Ok(Plan {
         update,
         left_out,
@@ -159,12 +161,13 @@ fn row(
     let stack = format!("{origin}-{}", request.name);
     let mut row = match state.preview_named(&stack) {
         Some(old) => Preview::clone(old),
-        None => filled!(Preview {
+        None => Preview {
             id: PreviewId(api.random_id()),
             stack,
             name: request.name.clone(),
             life_ms: PREVIEW_LIFE_DEFAULT.as_millis() as u64,
-        }),
+            ..Preview::default()
+        },
     };
 
     // Those who have the link of a preview without data were not trusted with the data.
@@ -189,11 +192,12 @@ fn deployment(
     id: DeploymentId,
     steps: Vec<Step>,
 ) -> Deployment {
-    let mut new = filled!(Deployment {
+    let mut new = Deployment {
         id,
         stack: row.stack.clone(),
-        steps
-    });
+        steps,
+        ..Deployment::default()
+    };
     (new.origin.user, new.origin.from) = api.signature(state);
     new.origin.commit.clone_from(&row.commit);
     for step in &mut new.steps {

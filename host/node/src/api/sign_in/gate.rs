@@ -6,7 +6,6 @@ use axum::http::uri::Authority;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
 use minicloud_core::access::Identity;
-use minicloud_core::filled;
 use minicloud_core::limits::PREVIEW_LIFE_MAX;
 use minicloud_core::monitoring::{MonitoringCommand, Session};
 use minicloud_core::preview::Preview;
@@ -200,10 +199,11 @@ impl Visit {
         }
 
         let life_ms = self.provider()?.session_life_ms;
-        let session = filled!(Session {
+        let session = Session {
             is_logged_in: true,
-            host: Some(own.host)
-        });
+            host: Some(own.host),
+            ..Session::default()
+        };
         let token = self.add_session(claimed.person, session, life_ms).await?;
         redirect(
             &first_page,

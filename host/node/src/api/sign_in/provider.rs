@@ -11,7 +11,6 @@ use jsonwebtoken::jwk::Jwk;
 use jsonwebtoken::{Algorithm, DecodingKey, Validation};
 use minicloud_client::types::SetProvider;
 use minicloud_core::access::{Identity, Provider};
-use minicloud_core::filled;
 use minicloud_core::limits::{MONITORING_URL_BYTES_MAX, SSO_TEXT_BYTES_MAX};
 use reqwest::header::{ACCEPT, CONTENT_TYPE};
 use reqwest::redirect::Policy;
@@ -92,7 +91,7 @@ pub(in crate::api) async fn discover(request: &SetProvider) -> Result<Provider, 
     }
 
     let methods = "token_endpoint_auth_methods_supported";
-    Ok(filled!(Provider {
+    Ok(Provider {
         issuer: announced.to_owned(),
         client_id: request.client_id.clone(),
         posts_secret: lists(methods, "client_secret_post")
@@ -107,7 +106,8 @@ pub(in crate::api) async fn discover(request: &SetProvider) -> Result<Provider, 
         token_endpoint: endpoint("token_endpoint")?,
         userinfo_endpoint: endpoint("userinfo_endpoint").ok(),
         jwks_uri: endpoint("jwks_uri")?,
-    }))
+        ..Provider::default()
+    })
 }
 
 pub(super) fn authorization_url(
@@ -298,11 +298,12 @@ fn identity(provider: &Provider, claims: &Value, more: &Value) -> Result<Identit
     } else {
         subject.replace('%', "%25").replace('@', "%40")
     };
-    Ok(filled!(Identity {
+    Ok(Identity {
         subject,
         email,
-        groups
-    }))
+        groups,
+        ..Identity::default()
+    })
 }
 
 /// Microsoft Entra has `xms_edov`, which says that the tenant owns the domain of the address.

@@ -13,7 +13,6 @@ use minicloud_client::types::{
 use minicloud_core::certificate::SealedKey;
 use minicloud_core::command::Command;
 use minicloud_core::copies::{ContinuousBackup, CopiesCommand};
-use minicloud_core::filled;
 use minicloud_core::limits::BACKUP_RETENTION_DEFAULT;
 use minicloud_core::state::{ClusterState, Volume};
 use minicloud_core::version::ClusterVersion;
@@ -132,7 +131,10 @@ pub async fn key(api: State, Path(name): Path<String>) -> Result<Json<BackupKey>
     let volume = state.find_volume(&name)?;
     let key = stored_access(&api, &state, volume).await?.key;
     api.record("volume backup key", &volume.spec.name).await;
-    Ok(Json(filled!(BackupKey { key })))
+    Ok(Json(BackupKey {
+        key,
+        ..BackupKey::default()
+    }))
 }
 
 #[utoipa::path(

@@ -11,7 +11,6 @@ use bytes::Bytes;
 use futures::stream::BoxStream;
 use futures::{Stream, StreamExt, stream};
 use minicloud_client::types::{ExportVolume, ListFiles, VolumeFile, VolumePath};
-use minicloud_core::filled;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
@@ -41,10 +40,11 @@ pub async fn download(
     Params(part): Params<VolumePath>,
 ) -> Result<Response, ApiError> {
     let site = Site::find(&api, &name, "read").await?;
-    let listing = filled!(ListFiles {
+    let listing = ListFiles {
         path: part.path.clone(),
-        depth: Some(0)
-    });
+        depth: Some(0),
+        ..ListFiles::default()
+    };
     let found: Vec<VolumeFile> = site.ask(&api, Job::List(listing)).await?;
     let is_file = found.first().is_some_and(|entry| entry.kind == "file");
 
@@ -86,10 +86,11 @@ async fn archive(
     path: &str,
     name: Option<&str>,
 ) -> Result<BoxStream<'static, io::Result<Bytes>>, ApiError> {
-    let request = filled!(ExportVolume {
+    let request = ExportVolume {
         path: path.to_owned(),
-        name: name.map(str::to_owned)
-    });
+        name: name.map(str::to_owned),
+        ..ExportVolume::default()
+    };
     let mut stream = site.start(api, Job::Export(request)).await?;
     let first = site.checked(next_piece(&mut stream).await)?;
     site.confirm(api).await?;

@@ -1,7 +1,6 @@
 //! Gathers what the diagnosis needs.
 use std::time::Duration;
 
-use minicloud_core::filled;
 use minicloud_core::id::NodeId;
 use minicloud_core::state::{ClusterState, NodeStatus};
 use minicloud_node_consensus::cluster::Cluster;
@@ -31,15 +30,16 @@ pub async fn current(monitor: &Monitor, cluster: &Cluster, age_max: Duration) ->
         let uncertified = hosts
             .filter_map(|host| Some((host.to_owned(), certificate_problem(&state, host, now)?)));
         let uncertified = uncertified.collect();
-        filled!(Situation {
+        Situation {
             state,
             now,
             load,
             missing_managers,
             desired,
             uncertified,
-            webhook_problem
-        })
+            webhook_problem,
+            ..Situation::default()
+        }
     })
     .await
 }

@@ -9,7 +9,6 @@ use std::time::Duration;
 
 use minicloud_core::automation::{AutomationCommand, Autoscaler, Decision};
 use minicloud_core::command::Command;
-use minicloud_core::filled;
 use minicloud_core::id::{ServiceId, TaskId};
 use minicloud_core::limits::AUTOSCALE_WINDOW;
 use minicloud_core::spec::ServiceMode;
@@ -160,7 +159,12 @@ async fn size(
     let (own, commands) = calculate(move || {
         own.reports.add(reports);
         let load = Arc::new(own.reports.load(AUTOSCALE_WINDOW));
-        let situation = filled!(Situation { state, now, load });
+        let situation = Situation {
+            state,
+            now,
+            load,
+            ..Situation::default()
+        };
 
         let services = situation
             .state

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use minicloud_client::types::{JobCount, Progress, ProgressTask, ScheduleStatus};
-use minicloud_core::filled;
 use minicloud_core::plan::allows_restart;
 use minicloud_core::spec::{RestartCondition, ServiceMode};
 use minicloud_core::state::{Availability, ClusterState, Service, Slot, Task};
@@ -27,12 +26,13 @@ pub fn count(state: &ClusterState, service: &Service) -> JobCount {
 }
 
 pub fn schedule(service: &Service) -> Option<ScheduleStatus> {
-    Some(filled!(ScheduleStatus {
+    Some(ScheduleStatus {
         settings: service.spec.automation.schedule.clone()?,
         is_paused: service.runs.is_paused,
         next_at_ms: service.runs.next_at,
         last_run: service.runs.history.last().cloned(),
-    }))
+        ..ScheduleStatus::default()
+    })
 }
 
 pub fn progress(state: &ClusterState, service: &Service) -> Progress {

@@ -25,7 +25,6 @@ use crate::backup::foreign_owner;
 
 /// A volume that had a continuous backup.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct ContinuousVolume {
     pub name: String,
     pub url: String,
@@ -34,7 +33,6 @@ pub struct ContinuousVolume {
 
 /// Where the data of a volume has come from.
 #[derive(Debug)]
-#[non_exhaustive]
 pub enum VolumeSource {
     /// Its continuous backup, whose last change has this time.
     Bucket(Timestamp),

@@ -3,7 +3,6 @@ use std::fs::File;
 use std::path::Path;
 use std::sync::LazyLock;
 
-use minicloud_core::filled;
 use minicloud_node_monitor::report::Disk;
 use tracing::warn;
 
@@ -21,10 +20,11 @@ static WARNING_BYTES: LazyLock<Option<u64>> = LazyLock::new(|| {
 pub(super) fn measure(folder: &Path, has_space: fn(&File) -> bool) -> Option<Disk> {
     let folder = File::open(folder).ok()?;
     let disk = rustix::fs::fstatvfs(&folder).ok()?;
-    Some(filled!(Disk {
+    Some(Disk {
         free_bytes: disk.f_bavail.saturating_mul(disk.f_frsize),
         total_bytes: disk.f_blocks.saturating_mul(disk.f_frsize),
         is_full: !has_space(&folder),
         warning_bytes: *WARNING_BYTES,
-    }))
+        ..Disk::default()
+    })
 }

@@ -10,7 +10,6 @@ use minicloud_client::image::ImageDefaults;
 use minicloud_client::types::{DeployPreview, DeployService, PreviewService};
 use minicloud_compose::model::At;
 use minicloud_compose::{Flavour, Loaded, Project, Service, Source, Wanted, start_order};
-use minicloud_core::filled;
 use minicloud_core::limits::PREVIEW_PRIVATE_VALUE_BYTES_MIN;
 use minicloud_core::spec::{Digest, FileKind};
 
@@ -68,7 +67,7 @@ impl Deploy {
         let flags = &self.preview;
         let scrub = scrub::in_files(&self.project, &loaded)?;
         let internal = project.networks.iter().filter(|network| network.internal);
-        let mut request = filled!(DeployPreview {
+        let mut request = DeployPreview {
             id: Some(new_id()),
             name: name.to_owned(),
             with_data: flags.with_data,
@@ -84,7 +83,8 @@ impl Deploy {
                 .project
                 .main_file()
                 .map(|file| file.display().to_string()),
-        });
+            ..DeployPreview::default()
+        };
         for file in
             files::used(&project, FileKind::Secret).filter(|file| !withheld.contains(&file.key))
         {
@@ -178,16 +178,18 @@ async fn services(
     for (group, members) in (0..).zip(start_order(&project.services)?) {
         for service in members {
             let (image, defaults) = images.resolve(service, name).await?;
-            let deploy = filled!(DeployService {
+            let deploy = DeployService {
                 service: declare::request(loaded, service, &image, &Names::default()),
                 group,
                 is_awaited: awaited.contains(&service.key),
-            });
-            services.push(filled!(PreviewService {
+                ..DeployService::default()
+            };
+            services.push(PreviewService {
                 deploy,
                 defaults,
-                private_variables: private_variables(loaded, service)
-            }));
+                private_variables: private_variables(loaded, service),
+                ..PreviewService::default()
+            });
         }
     }
     Ok(services)

@@ -3,7 +3,6 @@ use std::sync::Arc;
 
 use http::Request;
 use http::uri::Scheme;
-use minicloud_core::filled;
 use minicloud_net::monitor::{Flow, Point, Side, TraceContext};
 use wasmtime_wasi_http::WasiBody;
 
@@ -25,14 +24,13 @@ pub async fn send(
         (Some(from), Some(to)) => to.map(|_| Flow::Call { from, to }),
         _ => net.flow_of_request(&target.host, target.port, request.uri().path()),
     };
-    let mut observation = net.monitor().observe(&mut request, || {
-        filled!(Point {
-            side: Side::Caller,
-            service: net.service(),
-            task: Some(net.task()),
-            is_outside: matches!(flow, Some(Flow::Call { to: None, .. })),
-            parent,
-        })
+    let mut observation = net.monitor().observe(&mut request, || Point {
+        side: Side::Caller,
+        service: net.service(),
+        task: Some(net.task()),
+        is_outside: matches!(flow, Some(Flow::Call { to: None, .. })),
+        parent,
+        ..Point::default()
     });
     if let Some(flow) = flow {
         observation.count_in(net.monitor().meter(flow));

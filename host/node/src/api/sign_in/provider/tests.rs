@@ -6,11 +6,12 @@ use serde_json::json;
 use super::*;
 
 fn provider() -> Provider {
-    filled!(Provider {
+    Provider {
         issuer: "https://id.test".to_owned(),
         client_id: "cloud".to_owned(),
-        groups_claim: "realm.roles".to_owned()
-    })
+        groups_claim: "realm.roles".to_owned(),
+        ..Provider::default()
+    }
 }
 
 #[test]

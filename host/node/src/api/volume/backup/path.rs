@@ -5,7 +5,6 @@ use std::time::Duration;
 use minicloud_backup::continuous::{Owner, OwningVolume, Survey};
 use minicloud_backup::s3::while_busy;
 use minicloud_client::types::{BACKUP_PAUSED, Base64, BucketAccess};
-use minicloud_core::filled;
 use minicloud_core::id::FileId;
 use minicloud_core::state::{ClusterState, Volume};
 use tokio::time::timeout;
@@ -41,12 +40,13 @@ impl Claim {
 
         let cluster = state.cluster.as_ref();
         let cluster = cluster.ok_or_else(|| ApiError::unavailable("there is no cluster yet"))?;
-        let own = Some(filled!(OwningVolume {
+        let own = Some(OwningVolume {
             cluster: cluster.settings.id,
             cluster_epoch: cluster.epoch,
             id: volume.id,
             name: volume.spec.name.clone(),
-        }));
+            ..OwningVolume::default()
+        });
 
         let url = &new.url;
         let stored = stored.filter(|stored| stored.url == *url);

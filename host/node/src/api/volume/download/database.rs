@@ -2,7 +2,6 @@
 use axum::body::Body;
 use minicloud_client::types::{ErrorBody, ErrorKind, ListFiles, VolumeFile};
 use minicloud_core::access::Object;
-use minicloud_core::filled;
 use minicloud_core::spec::MountKind;
 
 use super::super::super::error::ApiError;
@@ -57,10 +56,11 @@ pub(super) async fn check_no_log(api: &Context, site: &Site, path: &str) -> Resu
             continue;
         }
 
-        let listing = filled!(ListFiles {
+        let listing = ListFiles {
             path: format!("{path}{suffix}"),
-            depth: Some(0)
-        });
+            depth: Some(0),
+            ..ListFiles::default()
+        };
         let found: Vec<VolumeFile> = match site.ask(api, Job::List(listing)).await {
             Ok(found) => found,
             Err(error) if ErrorBody::from(error.clone()).kind == ErrorKind::NotFound => continue,
