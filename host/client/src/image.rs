@@ -1,6 +1,5 @@
 //! The names of images, and the default settings that an image contains.
 mod defaults;
-#[doc(hidden)]
 pub mod patch;
 mod reference;
 

@@ -9,7 +9,6 @@ pub mod image;
 pub mod remote;
 pub mod socket;
 pub mod types;
-mod v0_2;
 
 pub use client::{
     Client, ClientError, Download, ERROR_TRAILER, Lines, NetworkStream, UPGRADE_PROTOCOL,

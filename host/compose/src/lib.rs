@@ -40,7 +40,6 @@ mod reference;
 mod shared_builds;
 mod traefik;
 mod translate;
-mod v0_2;
 
 pub use change::DOCKERFILE_LABEL;
 pub use dotenv::parse as parse_env_file;

@@ -18,8 +18,6 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 
 pub use crate::de::At;
-#[doc(hidden)]
-pub use crate::v0_2::*;
 pub use deploy::{
     ActionValue, DeployMode, DeployModel, EndpointValue, LimitsModel, OrderValue, PlacementModel,
     PreferenceModel, ResourceModel, RestartModel, RestartValue, UpdateModel,

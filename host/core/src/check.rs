@@ -367,8 +367,8 @@ fn deployments(state: &ClusterState, violations: &mut Violations) {
 /// The lookup tables match the rows: a state that is built from the same rows has the same tables.
 fn lookups(state: &ClusterState, violations: &mut Violations) {
     let mut rebuilt = ClusterState::default();
-    for (_, row) in state.records() {
-        rebuilt.put_record(row);
+    for (_, row) in state.rows() {
+        rebuilt.put_row(row);
     }
     rebuilt.set_index(state.index);
 

@@ -15,10 +15,8 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use crate::id::Index;
-use crate::state::{ClusterState, RecordKey};
+use crate::state::{ClusterState, RowKey};
 use crate::time::Timestamp;
-
-pub use crate::v0_4::events;
 
 /// A change in the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -88,7 +86,7 @@ impl Subject {
 pub fn between(
     before: &ClusterState,
     after: &ClusterState,
-    touched: &[RecordKey],
+    touched: &[RowKey],
     at: Timestamp,
 ) -> Vec<Event> {
     let mut recorder = Recorder {

@@ -15,7 +15,6 @@ pub mod copies;
 pub mod deployment;
 pub mod difference;
 pub mod egress;
-#[doc(hidden)]
 pub mod erased;
 pub mod event;
 pub mod external;
@@ -35,7 +34,5 @@ pub mod text;
 pub mod time;
 pub mod unsaved;
 pub mod upgrade;
-mod v0_2;
-mod v0_4;
 pub mod version;
 pub mod view;

@@ -342,7 +342,7 @@ pub const PREVIEW_PRIVATE_VALUE_BYTES_MIN: usize = 12;
 pub const PREVIEW_DISK_RESERVED_BYTES_MAX: u64 = 2 << 30;
 /// The most certificates that the cluster orders for previews in a week. Let's Encrypt allows 50 for a domain.
 pub const PREVIEW_CERTIFICATES_PER_WEEK_MAX: usize = 20;
-#[doc(hidden)]
+/// The period of that limit.
 pub const PREVIEW_CERTIFICATES_WEEK: Duration = Duration::from_secs(7 * 86_400);
 
 // Single sign-on.

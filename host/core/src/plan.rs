@@ -29,15 +29,12 @@ mod slots;
 mod standby;
 mod update;
 
-#[doc(hidden)]
-pub use crate::v0_2::is_followed;
 use draft::Draft;
 pub use planner::Planner;
 pub use rebalance::{Move, moves};
 pub use restart::allows_restart;
 use scheduler::Loads;
 pub use scheduler::room_for;
-#[doc(hidden)]
 pub use standby::standbys;
 
 /// The result of planning.

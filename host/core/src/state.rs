@@ -1,4 +1,4 @@
-//! The state of the cluster, and `apply_entry`, which is the only function that changes it.
+//! The state of the cluster, and `apply`, which is the only function that changes it.
 //!
 //! The state consists of rows. There is one module per kind of row: `state/network.rs` contains the
 //! row of a network and the commands that change it. Nothing here reads a clock, and `plan` decides
@@ -44,8 +44,8 @@ mod node;
 mod orders;
 mod ownership;
 mod preview;
-mod record;
 mod restore;
+mod row;
 mod runs;
 mod service;
 mod session;
@@ -62,14 +62,13 @@ pub use crate::id::Slot;
 pub use crate::spec::{
     Availability, NodeDescription, NodeStatus, Role, UpdateProgress, UpdateState,
 };
-pub use crate::v0_4::{Row, RowKey};
 pub(crate) use change::Skip;
 pub use cluster::Cluster;
 pub use file::File;
 pub(crate) use lookup::Holder;
 pub use network::{EGRESS, INGRESS, Network};
 pub use node::Node;
-pub use record::{Record, RecordKey};
+pub use row::{Row, RowKey};
 pub use service::{ProvenVersion, Service};
 pub use task::Task;
 pub use template::SharedTemplate;
@@ -125,7 +124,7 @@ impl ClusterState {
     /// An entry that was applied before changes nothing. A repeated request, which has the key of
     /// an earlier one, gets the same answer again. A rejected command changes only the index, and
     /// stores the answer if the request has a key.
-    pub fn apply_entry(&mut self, index: Index, request: &Request) -> (Outcome, Vec<RecordKey>) {
+    pub fn apply(&mut self, index: Index, request: &Request) -> (Outcome, Vec<RowKey>) {
         let earlier_answer = request.key.and_then(|key| self.answers.get(&key));
         if let Some(answer) = earlier_answer {
             let outcome = answer.outcome.clone();

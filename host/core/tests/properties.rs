@@ -66,12 +66,12 @@ proptest! {
         }
 
         let mut loaded = ClusterState::default();
-        for (_, row) in trial.world.state.records() {
+        for (_, row) in trial.world.state.rows() {
             let bytes = rmp_serde::to_vec_named(&row).expect("a row can be encoded");
-            loaded.put_record(rmp_serde::from_slice(&bytes).expect("a row can be decoded"));
+            loaded.put_row(rmp_serde::from_slice(&bytes).expect("a row can be decoded"));
         }
-        let rows: Vec<_> = trial.world.state.records().collect();
-        prop_assert_eq!(loaded.records().collect::<Vec<_>>(), rows);
+        let rows: Vec<_> = trial.world.state.rows().collect();
+        prop_assert_eq!(loaded.rows().collect::<Vec<_>>(), rows);
     }
 
     /// Views can be updated from any state to any other one, also backwards.

@@ -38,7 +38,6 @@ mod traffic;
 mod udp;
 mod udp_port;
 mod uplink;
-mod v0_2;
 mod wakers;
 
 pub use accepted::Accepted;
@@ -65,5 +64,3 @@ pub use tcp::{TcpOptions, TcpSocket};
 pub use udp::{UdpOptions, UdpSocket};
 pub use udp_port::{PublishedUdpPort, UdpClient, UdpPortId, UdpTarget};
 pub use uplink::{DatagramHeader, NoUplink, OpenFuture, Passage, StreamHeader, Uplink};
-#[doc(hidden)]
-pub use v0_2::{DoorId, UdpDoor};

@@ -2,9 +2,6 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-#[doc(hidden)]
-pub use crate::v0_2::limits::*;
-
 pub use minicloud_core::limits::CONNECT_READY_WAIT;
 
 /// Maximum number of unread bytes in one direction of a connection within a node.

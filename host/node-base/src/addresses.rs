@@ -51,7 +51,6 @@ pub enum MetricsListen {
 
 impl Addresses {
     /// Returns the addresses with `new` in each place that has `old`. The ports stay.
-    #[doc(hidden)]
     pub fn replace_ip(mut self, old: IpAddr, new: IpAddr) -> Addresses {
         let dns = match &mut self.dns {
             DnsListen::At(address) | DnsListen::IfFree(address) => Some(address),
@@ -72,7 +71,6 @@ impl Addresses {
     }
 
     /// Returns the IP addresses that a machine can lose.
-    #[doc(hidden)]
     pub fn changeable_ips(&self) -> BTreeSet<IpAddr> {
         [self.listen.ip(), self.advertise.ip(), self.ingress]
             .into_iter()
@@ -83,7 +81,6 @@ impl Addresses {
 
     /// Replaces `0.0.0.0` with `[::]`, which includes IPv4, if the node advertises an IPv6 address.
     /// Versions up to 0.3 stored the first one.
-    #[doc(hidden)]
     pub fn listening_in_advertised_family(mut self) -> Addresses {
         if self.advertise.is_ipv6() && self.listen.ip().is_unspecified() {
             self.listen.set_ip(Ipv6Addr::UNSPECIFIED.into());
@@ -93,7 +90,6 @@ impl Addresses {
 }
 
 impl DnsListen {
-    #[doc(hidden)]
     pub fn address(self) -> Option<SocketAddr> {
         match self {
             DnsListen::At(address) | DnsListen::IfFree(address) => Some(address),
@@ -107,7 +103,6 @@ impl MetricsListen {
     pub const PORT: u16 = 9323;
 
     /// Several nodes on one machine listen on different loopback addresses, or have different offsets.
-    #[doc(hidden)]
     pub fn address(self, addresses: &Addresses) -> Option<SocketAddr> {
         let ip = Some(addresses.listen.ip()).filter(IpAddr::is_loopback);
         let port = MetricsListen::PORT.saturating_add(addresses.port_offset);
@@ -121,7 +116,6 @@ impl MetricsListen {
         }
     }
 
-    #[doc(hidden)]
     pub fn is_default(&self) -> bool {
         *self == MetricsListen::default()
     }

@@ -14,7 +14,6 @@ pub fn read(path: &Path) -> io::Result<String> {
 }
 
 /// The ways in which editors save a text, for the tests of readers.
-#[doc(hidden)]
 pub fn as_editors_save(text: &str) -> Vec<Vec<u8>> {
     let windows = format!("\u{feff}{}", text.replace('\n', "\r\n"));
     vec![

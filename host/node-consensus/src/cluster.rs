@@ -53,7 +53,6 @@ use crate::raft::{Closed, Gate, Network, Raft, RaftService, Slack, StoreError, T
 use forward::ForwardService;
 pub use leadership::Leadership;
 pub use slot::ClusterSlot;
-#[doc(hidden)]
 pub use unconfirmed::Unconfirmed;
 
 /// The replicated state, as this manager uses it. Cheap to clone.

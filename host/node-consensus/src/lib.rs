@@ -7,4 +7,3 @@ pub mod raft;
 pub mod recent;
 pub mod replicated;
 pub mod token;
-mod v0_2;

@@ -1,9 +1,6 @@
 //! The limits and timeouts of the replicated log and state. Sizes are in bytes.
 use std::time::Duration;
 
-#[doc(hidden)]
-pub use crate::v0_2::limits::*;
-
 /// The interval at which the leader sends heartbeats to the other managers.
 pub const RAFT_HEARTBEAT: Duration = Duration::from_millis(130);
 /// The maximum number of streams with Raft's messages that a manager serves for each peer. Further

@@ -44,14 +44,12 @@ use fairness::connect_queue::ConnectQueues;
 use fairness::rate_limit::RateLimiter;
 use fairness::turns::Turns;
 use fairness::window::Windows;
-#[doc(hidden)]
 pub use headers::{GATE_COOKIE, cookie_values};
 use origin::{Side, WarningLimit};
 pub use request::dashboard::Dashboard;
 pub use response::body::DashboardBody;
 use response::constants::Constants;
 use rules::gate::Passes;
-#[doc(hidden)]
 pub use rules::gate::{GATE_PATH, GATE_QUESTIONS, GateHeader};
 use rules::passwords::Passwords;
 use upstream::liveness::Liveness;

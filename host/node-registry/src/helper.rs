@@ -27,12 +27,6 @@ pub enum HelperError {
     Failed { program: String, reason: String },
     #[error("the credential helper {program} did not answer within {} s", CREDENTIAL_HELPER_TIMEOUT.as_secs())]
     Silent { program: String },
-    /// Never returned: an identity token is a login, see [`Login::IDENTITY_TOKEN`].
-    #[doc(hidden)]
-    #[error(
-        "the credential helper {program} has an identity token for {server}, but minicloud supports only passwords: log in with an access token"
-    )]
-    IdentityToken { program: String, server: String },
 }
 
 #[derive(Deserialize)]

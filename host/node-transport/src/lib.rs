@@ -3,7 +3,6 @@
 //!
 //! `quic` is the real transport, and `tests/sim` contains a simulated one. `peers` opens the
 //! outgoing links. `router` accepts the incoming ones, and decides who may open which streams.
-#[doc(hidden)]
 pub mod accept;
 pub mod frame;
 pub mod hello;
@@ -15,7 +14,6 @@ pub mod quic;
 pub mod router;
 pub mod upgraded_stream;
 pub mod users;
-mod v0_2;
 
 use std::io;
 use std::net::{SocketAddr, UdpSocket};
@@ -30,9 +28,6 @@ use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncRead, AsyncWrite};
 
 use identity::Identity;
-
-#[doc(hidden)]
-pub use crate::v0_2::Lane;
 
 /// A stream of bytes in both directions. `shutdown` ends the direction in which this side writes.
 /// If the stream is dropped before that, it is reset, and the next read of the peer fails.
@@ -101,9 +96,7 @@ pub enum StreamKind {
 }
 
 impl StreamKind {
-    /// The kinds of version 0.3. Its type cannot grow.
-    #[doc(hidden)]
-    pub const ALL: [StreamKind; 15] = [
+    pub const ALL: [StreamKind; 25] = [
         StreamKind::Raft,
         StreamKind::Dispatcher,
         StreamKind::Forward,
@@ -119,25 +112,20 @@ impl StreamKind {
         StreamKind::Console,
         StreamKind::Certificate,
         StreamKind::Https,
+        StreamKind::Copies,
+        StreamKind::Leases,
+        StreamKind::VolumeWork,
+        StreamKind::Bucket,
+        StreamKind::Api,
+        StreamKind::Program,
+        StreamKind::Checkup,
+        StreamKind::Monitor,
+        StreamKind::Dashboard,
+        StreamKind::Inspection,
     ];
 
-    pub fn all() -> impl Iterator<Item = StreamKind> + Clone {
-        StreamKind::ALL.into_iter().chain([
-            StreamKind::Copies,
-            StreamKind::Leases,
-            StreamKind::VolumeWork,
-            StreamKind::Bucket,
-            StreamKind::Api,
-            StreamKind::Program,
-            StreamKind::Checkup,
-            StreamKind::Monitor,
-            StreamKind::Dashboard,
-            StreamKind::Inspection,
-        ])
-    }
-
     pub fn from_byte(byte: u8) -> Option<StreamKind> {
-        StreamKind::all().find(|kind| *kind as u8 == byte)
+        StreamKind::ALL.into_iter().find(|kind| *kind as u8 == byte)
     }
 
     /// Returns the first link that streams of this kind can use.

@@ -80,8 +80,6 @@ use crate::worker::checkup::Checks;
 use crate::worker::monitor::{MonitorService, Reporter};
 use crate::worker::program::Programs;
 
-#[doc(hidden)]
-pub use crate::v0_2::api::{socket, types};
 use access::{Caller, ProvenImages, RefusalPace, Roles, Schemes};
 pub use context::NodeApi;
 pub(crate) use dashboard::DashboardService;

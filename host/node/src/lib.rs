@@ -35,7 +35,3 @@ pub use minicloud_node_consensus as consensus;
 pub use minicloud_node_network as network;
 pub use minicloud_node_transport as transport;
 pub use minicloud_node_volumes::backup as buckets;
-
-mod v0_2;
-#[doc(hidden)]
-pub use v0_2::root::*;

@@ -11,9 +11,6 @@ pub use minicloud_node_network::limits::*;
 pub use minicloud_node_registry::limits::*;
 pub use minicloud_node_transport::limits::*;
 
-#[doc(hidden)]
-pub use crate::v0_2::limits::*;
-
 pub(crate) use addresses::*;
 
 /// How long a starting node waits until a killed process has released the data directory.
@@ -21,12 +18,6 @@ pub const DATA_DIR_LOCK_TIMEOUT: Duration = Duration::from_secs(10);
 /// The interval at which the node checks whether this process has ended.
 pub const DATA_DIR_LOCK_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Unused. Programs for version 0.3 may name it.
-#[doc(hidden)]
-pub const RAFT_TICK: Duration = Duration::from_millis(66);
-/// Unused. Programs for version 0.3 may name it.
-#[doc(hidden)]
-pub const RAFT_WAIT_EXACT: Duration = Duration::from_millis(1);
 /// The maximum total size of the changes that the leader proposes as one command. A larger plan
 /// becomes several commands.
 pub const PLAN_BYTES_MAX: usize = 4 << 20;

@@ -3,7 +3,6 @@
 pub(crate) mod buckets;
 pub mod certificates;
 mod compilations;
-#[doc(hidden)]
 pub mod deployments;
 pub mod dispatcher;
 pub mod files;

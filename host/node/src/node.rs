@@ -31,8 +31,6 @@ use tokio_util::sync::CancellationToken;
 use tracing::{debug, error, info};
 
 pub use crate::addresses::{Addresses, DnsListen, MetricsListen};
-#[doc(hidden)]
-pub use crate::v0_2::DnsDoor;
 pub use copies::explain_copy;
 pub use options::{NodeOptions, Reopen, Start};
 pub use settings::Settings;

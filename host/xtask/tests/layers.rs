@@ -297,7 +297,7 @@ fn imports_within(folder: &Path, prefix: &str) -> Vec<Import> {
         let module = path.iter().next().unwrap().to_str().unwrap();
         let module = module.trim_end_matches(".rs");
         let is_test = path.ends_with("tests.rs") || path.iter().any(|part| part == "tests");
-        if module == "lib" || module.starts_with("v0_") || FOR_TESTS.contains(&module) || is_test {
+        if module == "lib" || FOR_TESTS.contains(&module) || is_test {
             continue;
         }
 
@@ -310,7 +310,7 @@ fn imports_within(folder: &Path, prefix: &str) -> Vec<Import> {
                 file.display()
             );
             // A module re-exports its old names from the file of their release.
-            if !used.starts_with("v0_") && !FOR_TESTS.contains(&used.as_str()) {
+            if !FOR_TESTS.contains(&used.as_str()) {
                 let (file, module) = (file.clone(), module.to_owned());
                 imports.push(Import { file, module, used });
             }

@@ -256,8 +256,8 @@ impl World {
 /// The first rows that differ between two states.
 fn differences(expected: &ClusterState, other: &ClusterState) -> String {
     const ROWS_MAX: usize = 5;
-    let expected: BTreeMap<_, _> = expected.records().collect();
-    let other: BTreeMap<_, _> = other.records().collect();
+    let expected: BTreeMap<_, _> = expected.rows().collect();
+    let other: BTreeMap<_, _> = other.rows().collect();
     let keys: BTreeSet<_> = expected.keys().chain(other.keys()).collect();
 
     let mut lines = Vec::new();

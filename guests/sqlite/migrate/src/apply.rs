@@ -15,7 +15,6 @@ use crate::history::{self, History};
 use crate::layout::{Layout, Tool};
 use crate::plan::{Plan, Step};
 use crate::script::{Script, Statement};
-pub use crate::v0_4::all;
 
 const ORPHANS: &str =
     "SELECT \"table\", parent, count(*) FROM pragma_foreign_key_check GROUP BY 1, 2";

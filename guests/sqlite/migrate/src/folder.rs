@@ -7,7 +7,6 @@ use std::path::Path;
 use sha2::{Digest, Sha256};
 
 use crate::script::Script;
-pub use crate::v0_4::read;
 
 const FILE_BYTES_MAX: u64 = 16 << 20;
 

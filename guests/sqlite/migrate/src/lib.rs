@@ -21,7 +21,6 @@ mod name;
 mod plan;
 mod tokens;
 mod tools;
-mod v0_4;
 
 #[cfg(target_family = "wasm")]
 pub mod http;

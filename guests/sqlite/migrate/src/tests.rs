@@ -11,7 +11,7 @@ use sqlite_server::{pipeline, platform};
 
 use crate::client::{Host, Stream, rows, statement};
 use crate::folder::{self, Migration};
-use crate::layout::Layout;
+use crate::layout::{Entry, Layout};
 use crate::script::Script;
 use crate::settings::Settings;
 
@@ -71,11 +71,19 @@ fn host<'a>(server: &'a Server, network: Network<'a>) -> TestHost<'a> {
 fn migrate_over(server: &Server, files: Files, network: Network) -> Result<(), String> {
     let read = |(name, text): &(&str, &str)| Migration::new(name, text.as_bytes());
     let migrations = files.iter().map(read).collect::<Result<Vec<_>, _>>()?;
-    crate::apply::all(
-        &mut host(server, network),
-        &migrations,
-        Duration::from_secs(60),
-    )
+    let entry = |migration| Entry::new(migration, Vec::new());
+    let layout = Layout {
+        entries: migrations.into_iter().map(entry).collect(),
+        ..Layout::default()
+    };
+    crate::apply::layout(&mut host(server, network), &layout, Duration::from_secs(60))
+}
+
+/// The paths of the migrations in a folder, in their order.
+fn migrations_in(folder: &Path) -> Result<Vec<String>, String> {
+    let entries = Layout::of(folder::files(folder)?)?.entries.into_iter();
+    let checked = |entry: Entry| entry.objection.map_or(Ok(entry.migration.name), Err);
+    entries.map(checked).collect()
 }
 
 fn migrate(server: &Server, files: Files) -> Result<(), String> {
@@ -261,12 +269,9 @@ fn files_are_ordered_by_their_numbers() {
         std::fs::write(root.join(name), "").unwrap();
     }
 
-    let (all, none) = (folder::read(&root), folder::read(&root.join("meta")));
+    let (all, none) = (migrations_in(&root), migrations_in(&root.join("meta")));
     std::fs::remove_dir_all(root).unwrap();
-    assert_eq!(
-        Vec::from_iter(all.unwrap().iter().map(|one| &one.name)),
-        found
-    );
+    assert_eq!(all.unwrap(), found);
     assert!(none.err().unwrap().contains("no migrations"));
 }
 

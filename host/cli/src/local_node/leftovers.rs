@@ -93,7 +93,7 @@ fn is_of_a_node(entry: &Path) -> bool {
     }
 
     let replaced = name.strip_suffix(".new");
-    layout::entries().chain(OWN_ENTRIES).any(|known| {
+    layout::ENTRIES.iter().chain(&OWN_ENTRIES).any(|&known| {
         let stem = known.split('.').next();
         name == known || (replaced.is_some() && replaced == stem)
     })

@@ -14,52 +14,52 @@ use crate::id::NodeId;
 use crate::spec::{
     Availability, FileKind, Labels, NodeStatus, Role, ServiceMode, UpdateProgress, UpdateState,
 };
-use crate::state::{Cluster, File, Network, Node, RecordKey, Service, Task, Volume};
+use crate::state::{Cluster, File, Network, Node, RowKey, Service, Task, Volume};
 use crate::task::{Health, TaskState};
 
 use super::{Event, Recorder, Subject};
 
 impl Recorder<'_> {
     /// Records the events of a row that may have changed.
-    pub(super) fn row(&mut self, key: RecordKey) {
+    pub(super) fn row(&mut self, key: RowKey) {
         let (before, after) = (self.before, self.after);
         match key {
-            RecordKey::Cluster => self.cluster(before.cluster.as_deref(), after.cluster.as_deref()),
-            RecordKey::Node(id) => self.node(
+            RowKey::Cluster => self.cluster(before.cluster.as_deref(), after.cluster.as_deref()),
+            RowKey::Node(id) => self.node(
                 before.nodes.get(&id).map(|row| &**row),
                 after.nodes.get(&id).map(|row| &**row),
             ),
-            RecordKey::Service(id) => self.service(
+            RowKey::Service(id) => self.service(
                 before.services.get(&id).map(|row| &**row),
                 after.services.get(&id).map(|row| &**row),
             ),
-            RecordKey::Task(id) => self.task(
+            RowKey::Task(id) => self.task(
                 before.tasks.get(&id).map(|row| &**row),
                 after.tasks.get(&id).map(|row| &**row),
             ),
-            RecordKey::Network(id) => self.network(
+            RowKey::Network(id) => self.network(
                 before.networks.get(&id).map(|row| &**row),
                 after.networks.get(&id).map(|row| &**row),
             ),
-            RecordKey::Volume(id) => self.volume(
+            RowKey::Volume(id) => self.volume(
                 before.volumes.get(&id).map(|row| &**row),
                 after.volumes.get(&id).map(|row| &**row),
             ),
-            RecordKey::File(id) => self.file(
+            RowKey::File(id) => self.file(
                 before.files.get(&id).map(|row| &**row),
                 after.files.get(&id).map(|row| &**row),
             ),
-            RecordKey::Certificate(id) => self.certificate(id),
-            RecordKey::Deployment(id) => self.deployment(id),
-            RecordKey::Answer(_)
-            | RecordKey::Template(..)
-            | RecordKey::Preview(_)
-            | RecordKey::PreviewSettings
-            | RecordKey::Sso
-            | RecordKey::User(_)
-            | RecordKey::Ownership(_)
-            | RecordKey::Session(_)
-            | RecordKey::Audit(..) => {}
+            RowKey::Certificate(id) => self.certificate(id),
+            RowKey::Deployment(id) => self.deployment(id),
+            RowKey::Answer(_)
+            | RowKey::Template(..)
+            | RowKey::Preview(_)
+            | RowKey::PreviewSettings
+            | RowKey::Sso
+            | RowKey::User(_)
+            | RowKey::Ownership(_)
+            | RowKey::Session(_)
+            | RowKey::Audit(..) => {}
         }
     }
 

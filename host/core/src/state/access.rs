@@ -5,7 +5,7 @@ use imbl::OrdMap;
 
 use super::cluster::no_cluster;
 use super::find::no_such;
-use super::{ClusterState, Record, RecordKey, Writer};
+use super::{ClusterState, Row, RowKey, Writer};
 use crate::access::{AccessCommand, AuditEntry, AuditOutcome, User, UserAuthority};
 use crate::command::Rejection;
 use crate::id::{Index, UserId};
@@ -97,7 +97,7 @@ impl Writer<'_> {
         let mut row = self.state.cluster.clone().ok_or_else(no_cluster)?;
         if row.user_authority.is_none() {
             Arc::make_mut(&mut row).user_authority = Some(Arc::new(authority.clone()));
-            self.put(Record::Cluster(row));
+            self.put(Row::Cluster(row));
         }
         Ok(())
     }
@@ -106,7 +106,7 @@ impl Writer<'_> {
         if !self.state.users.contains_key(&id) {
             return Err(no_such("user", id));
         }
-        self.remove(RecordKey::User(id));
+        self.remove(RowKey::User(id));
         Ok(())
     }
 
@@ -141,7 +141,7 @@ impl Writer<'_> {
         user.version = self.index;
         let mut first_granted = user.grants.stacks.clone();
         first_granted.retain(|stack| !self.state.is_granted(stack));
-        self.put(Record::User(Arc::new(user)));
+        self.put(Row::User(Arc::new(user)));
         self.adopt(&first_granted);
         Ok(())
     }
@@ -149,7 +149,7 @@ impl Writer<'_> {
     fn audit(&mut self, mut entry: AuditEntry) {
         (entry.index, entry.at_ms) = (self.index, self.at);
         let outcome = entry.outcome;
-        self.put(Record::Audit(Arc::new(entry)));
+        self.put(Row::Audit(Arc::new(entry)));
 
         let entries_max = match outcome {
             AuditOutcome::Allowed => AUDIT_CHANGES_MAX,
@@ -157,7 +157,7 @@ impl Writer<'_> {
         };
         let entries = self.state.audit.of(outcome);
         if let Some((oldest, _)) = entries.get_min().filter(|_| entries.len() > entries_max) {
-            self.remove(RecordKey::Audit(outcome, *oldest));
+            self.remove(RowKey::Audit(outcome, *oldest));
         }
     }
 }

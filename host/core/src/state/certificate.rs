@@ -11,7 +11,7 @@ use crate::time::Timestamp;
 use crate::version::ClusterVersion;
 
 use super::cluster::no_cluster;
-use super::{ClusterState, Record, RecordKey, Writer};
+use super::{ClusterState, Row, RowKey, Writer};
 
 impl Writer<'_> {
     pub(super) fn change_certificate(
@@ -30,7 +30,7 @@ impl Writer<'_> {
                 if !self.state.certificates.contains_key(id) {
                     return Err(no_such_certificate(&id.to_string()));
                 }
-                self.remove(RecordKey::Certificate(*id));
+                self.remove(RowKey::Certificate(*id));
             }
             CertificateChange::Configure(change) => self.configure_acme(change, &mut acme),
             CertificateChange::SetAccount {
@@ -53,7 +53,7 @@ impl Writer<'_> {
             let cluster = Arc::make_mut(&mut row);
             cluster.acme = acme;
             cluster.version = self.index;
-            self.put(Record::Cluster(row));
+            self.put(Row::Cluster(row));
         }
         Ok(())
     }
@@ -148,7 +148,7 @@ impl Writer<'_> {
 
     fn put_certificate(&mut self, mut row: Certificate) {
         row.version = self.index;
-        self.put(Record::Certificate(Arc::new(row)));
+        self.put(Row::Certificate(Arc::new(row)));
     }
 }
 

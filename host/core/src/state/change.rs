@@ -14,7 +14,7 @@ use crate::spec::{PublishMode, PublishedPort};
 use crate::task::{TaskState, TaskStatus};
 
 use super::job_slots::JobSlots;
-use super::{Availability, Holder, Record, RecordKey, Service, Task, UpdateProgress, Writer};
+use super::{Availability, Holder, Row, RowKey, Service, Task, UpdateProgress, Writer};
 
 /// The reason why a change was skipped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -155,7 +155,7 @@ impl Writer<'_> {
             desired_at: self.index,
             version: self.index,
         };
-        self.put(Record::Task(Arc::new(task)));
+        self.put(Row::Task(Arc::new(task)));
         Ok(())
     }
 
@@ -311,7 +311,7 @@ impl Writer<'_> {
         )?;
 
         let (service, template_version) = (task.service, task.template_version);
-        self.remove(RecordKey::Task(id));
+        self.remove(RowKey::Task(id));
         self.forget_template(service, template_version);
         Ok(())
     }
@@ -325,7 +325,7 @@ impl Writer<'_> {
         )?;
 
         let template_version = service.template_version;
-        self.remove(RecordKey::Service(id));
+        self.remove(RowKey::Service(id));
         self.forget_template(id, template_version);
         Ok(())
     }

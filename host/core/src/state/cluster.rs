@@ -16,7 +16,7 @@ use crate::time::Timestamp;
 use crate::upgrade::Upgrade;
 use crate::version::ClusterVersion;
 
-use super::{ClusterState, EGRESS, INGRESS, Node, NodeStatus, Record, Role, Writer};
+use super::{ClusterState, EGRESS, INGRESS, Node, NodeStatus, Role, Row, Writer};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Cluster {
@@ -109,7 +109,7 @@ impl Writer<'_> {
             rebalancing: Rebalancing::default(),
             backups: None,
         };
-        self.put(Record::Cluster(Arc::new(row)));
+        self.put(Row::Cluster(Arc::new(row)));
         self.put_network(cluster.ingress_network, &built_in(INGRESS));
         if let Some(id) = cluster.egress_network {
             self.put_network(id, &built_in(EGRESS));
@@ -125,7 +125,7 @@ impl Writer<'_> {
         let cluster = Arc::make_mut(&mut row);
         edit(cluster);
         cluster.version = self.index;
-        self.put(Record::Cluster(row));
+        self.put(Row::Cluster(row));
         Ok(())
     }
 
@@ -140,7 +140,7 @@ impl Writer<'_> {
             let cluster = Arc::make_mut(&mut row);
             cluster.cluster_version = version;
             cluster.version = self.index;
-            self.put(Record::Cluster(row));
+            self.put(Row::Cluster(row));
 
             let services: Vec<ServiceId> = self.state.services.keys().copied().collect();
             for service in services {
@@ -179,7 +179,7 @@ impl Writer<'_> {
         let cluster = Arc::make_mut(&mut row);
         cluster.epoch = epoch;
         cluster.version = self.index;
-        self.put(Record::Cluster(row));
+        self.put(Row::Cluster(row));
 
         let managers = self.state.nodes.values().filter(|node| is_manager(node));
         let lost: Vec<NodeId> = managers
@@ -209,7 +209,7 @@ impl Writer<'_> {
             Role::Worker => cluster.settings.worker_secret_hash = *secret_hash,
         }
         cluster.version = self.index;
-        self.put(Record::Cluster(row));
+        self.put(Row::Cluster(row));
         Ok(())
     }
 }

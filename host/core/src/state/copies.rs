@@ -12,7 +12,7 @@ use crate::task::TaskState;
 use crate::version::ClusterVersion;
 
 use super::cluster::no_cluster;
-use super::{ClusterState, Node, Record, RecordKey, Skip, Volume, Writer, find};
+use super::{ClusterState, Node, Row, RowKey, Skip, Volume, Writer, find};
 
 impl Volume {
     /// The roles of the copies, also for a volume that never had a second one. `None` without a node.
@@ -171,7 +171,7 @@ impl Writer<'_> {
         let cluster = Arc::make_mut(&mut row);
         cluster.volume_defaults = defaults;
         cluster.version = self.index;
-        self.put(Record::Cluster(row));
+        self.put(Row::Cluster(row));
         Ok(())
     }
 
@@ -362,7 +362,7 @@ impl Writer<'_> {
             }
         });
         if is_gone {
-            self.remove(RecordKey::Volume(id));
+            self.remove(RowKey::Volume(id));
         }
     }
 

@@ -12,7 +12,7 @@ use crate::deployment::{Deployment, DeploymentCommand, DeploymentFailure, Deploy
 use crate::id::{DeploymentId, Index};
 use crate::version::ClusterVersion;
 
-use super::{Record, Writer};
+use super::{Row, Writer};
 
 impl Writer<'_> {
     pub(super) fn change_deployment(
@@ -74,7 +74,7 @@ impl Writer<'_> {
 
     fn put_deployment(&mut self, mut row: Deployment) {
         row.revision = self.index;
-        self.put(Record::Deployment(Arc::new(row)));
+        self.put(Row::Deployment(Arc::new(row)));
     }
 
     fn advance(&mut self, mut row: Deployment, leftovers: &[String]) {

@@ -8,7 +8,7 @@ use crate::egress::Policy;
 use crate::spec::{Egress, EgressChange, EgressRule, ServiceSpec};
 
 use super::cluster::no_cluster;
-use super::{ClusterState, Record, Writer, validate};
+use super::{ClusterState, Row, Writer, validate};
 
 impl Writer<'_> {
     pub(super) fn update_egress(&mut self, change: &EgressChange) -> Result<(), Rejection> {
@@ -31,7 +31,7 @@ impl Writer<'_> {
         let cluster = Arc::make_mut(&mut row);
         cluster.egress = Arc::new(egress);
         cluster.version = self.index;
-        self.put(Record::Cluster(row));
+        self.put(Row::Cluster(row));
         Ok(())
     }
 }

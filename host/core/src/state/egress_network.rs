@@ -6,7 +6,7 @@ use std::sync::Arc;
 use crate::id::NetworkId;
 use crate::spec::ServiceSpec;
 
-use super::{ClusterState, Record, RecordKey, Service, Skip, Writer};
+use super::{ClusterState, Row, RowKey, Service, Skip, Writer};
 
 impl ClusterState {
     pub fn egress_network(&self) -> Option<NetworkId> {
@@ -31,12 +31,12 @@ impl Writer<'_> {
                 });
             }
         }
-        self.remove(RecordKey::Network(network));
+        self.remove(RowKey::Network(network));
 
         let cluster = Arc::make_mut(&mut row);
         cluster.settings.egress_network = None;
         cluster.version = self.index;
-        self.put(Record::Cluster(row));
+        self.put(Row::Cluster(row));
         Ok(())
     }
 }

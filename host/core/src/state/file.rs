@@ -14,7 +14,7 @@ use crate::spec::{FileKind, FileSpec, Fingerprint, Labels, TaskTemplate};
 use crate::time::Timestamp;
 
 use super::cluster::no_cluster;
-use super::{ClusterState, Record, RecordKey, Writer, validate};
+use super::{ClusterState, Row, RowKey, Writer, validate};
 
 /// A secret or config.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -67,7 +67,7 @@ impl Writer<'_> {
         }
         cluster.seal_key = Some(*fingerprint);
         cluster.version = self.index;
-        self.put(Record::Cluster(row));
+        self.put(Row::Cluster(row));
         Ok(())
     }
 
@@ -97,7 +97,7 @@ impl Writer<'_> {
             updated_at: self.at,
             version: self.index,
         };
-        self.put(Record::File(Arc::new(file)));
+        self.put(Row::File(Arc::new(file)));
         self.record_owner(ObjectKey::File(id));
         Ok(())
     }
@@ -151,7 +151,7 @@ impl Writer<'_> {
         }
 
         self.state.check_file_not_deploying(id)?;
-        self.remove(RecordKey::File(id));
+        self.remove(RowKey::File(id));
         Ok(())
     }
 }

@@ -1,6 +1,6 @@
 //! Writes the records of stacks that a deployer has founded. `crate::access::Grants::may_deploy` is the rule.
 use super::find::no_such;
-use super::{ClusterState, RecordKey, Writer};
+use super::{ClusterState, RowKey, Writer};
 use crate::access::object::prefixes;
 use crate::access::{Object, Owner};
 use crate::command::{Command, Outcome, Rejection};
@@ -71,7 +71,7 @@ impl Writer<'_> {
 
     pub(super) fn forget_founder(&mut self, stack: &str) {
         if let Some(row) = self.state.owners.of(Object::stack(stack)) {
-            self.remove(RecordKey::Ownership(row.object));
+            self.remove(RowKey::Ownership(row.object));
         }
     }
 }

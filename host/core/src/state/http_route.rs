@@ -12,7 +12,7 @@ use crate::spec::{
 use crate::version::ClusterVersion;
 
 use super::cluster::no_cluster;
-use super::{ClusterState, Node, Record, Service, Writer};
+use super::{ClusterState, Node, Row, Service, Writer};
 
 const MOVE_ROUTES: &str =
     "move the routes with 'minicloud update --http-port PORT --https-port PORT'";
@@ -40,7 +40,7 @@ impl Writer<'_> {
         let cluster = Arc::make_mut(&mut row);
         cluster.https = settings;
         cluster.version = self.index;
-        self.put(Record::Cluster(row));
+        self.put(Row::Cluster(row));
         Ok(())
     }
 
@@ -69,7 +69,7 @@ impl Writer<'_> {
         let cluster = Arc::make_mut(&mut row);
         cluster.https.clients = clients;
         cluster.version = self.index;
-        self.put(Record::Cluster(row));
+        self.put(Row::Cluster(row));
         Ok(())
     }
 }

@@ -1,7 +1,7 @@
 //! Lookup tables that are derived from the rows: the tasks of a service, node or template, the
 //! holder of an address, and the service, volume or nodes with a name.
 //!
-//! Only `put_record` and `remove_record` update them. They are never stored.
+//! Only `put_row` and `remove_row` update them. They are never stored.
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::sync::Arc;

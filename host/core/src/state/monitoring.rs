@@ -2,7 +2,7 @@
 use std::sync::Arc;
 
 use super::http_route::check_unpublished;
-use super::{ClusterState, RecordKey, Writer};
+use super::{ClusterState, RowKey, Writer};
 use crate::command::Rejection;
 use crate::limits::DASHBOARD_LOGIN_LIFE;
 use crate::monitoring::{
@@ -56,7 +56,7 @@ impl Writer<'_> {
                 token_hash,
             } => self.use_login(code_hash, token_hash),
             MonitoringCommand::LogOut(id) => {
-                self.remove(RecordKey::Session(*id));
+                self.remove(RowKey::Session(*id));
                 Ok(())
             }
         }
@@ -66,7 +66,7 @@ impl Writer<'_> {
     /// must not send alarms and figures in the name of the original.
     pub(super) fn restore_monitoring(&mut self, is_trial: bool) -> Result<(), Rejection> {
         for id in Vec::from_iter(self.state.sessions.keys().copied()) {
-            self.remove(RecordKey::Session(id));
+            self.remove(RowKey::Session(id));
         }
 
         let settings = self.state.monitoring();

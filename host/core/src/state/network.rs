@@ -13,7 +13,7 @@ use crate::spec::{EgressRule, NetworkSpec};
 use crate::time::Timestamp;
 use crate::version::ClusterVersion;
 
-use super::{ClusterState, Record, RecordKey, Writer, find, validate};
+use super::{ClusterState, Row, RowKey, Writer, find, validate};
 
 /// The name of the built-in network that connects published ports to tasks.
 pub const INGRESS: &str = "ingress";
@@ -97,7 +97,7 @@ impl Writer<'_> {
             created_at: self.at,
             version: self.index,
         };
-        self.put(Record::Network(Arc::new(network)));
+        self.put(Row::Network(Arc::new(network)));
     }
 
     pub(super) fn remove_network(&mut self, id: NetworkId) -> Result<(), Rejection> {
@@ -123,7 +123,7 @@ impl Writer<'_> {
             )));
         }
 
-        self.remove(RecordKey::Network(id));
+        self.remove(RowKey::Network(id));
         Ok(())
     }
 }

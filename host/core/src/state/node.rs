@@ -13,7 +13,7 @@ use crate::spec::{
 use crate::time::Timestamp;
 use crate::version::ClusterVersion;
 
-use super::{ClusterState, Record, RecordKey, Writer, find, validate};
+use super::{ClusterState, Row, RowKey, Writer, find, validate};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Node {
@@ -117,7 +117,7 @@ impl Writer<'_> {
             version: self.index,
             role_version: Index(0),
         };
-        self.put(Record::Node(Arc::new(node)));
+        self.put(Row::Node(Arc::new(node)));
         Ok(id)
     }
 
@@ -223,7 +223,7 @@ impl Writer<'_> {
         // not report that any more.
         let leaving = self.state.volumes_to_delete(id);
         self.forget_volumes(id, &leaving);
-        self.remove(RecordKey::Node(id));
+        self.remove(RowKey::Node(id));
         Ok(())
     }
 }

@@ -4,7 +4,7 @@
 //! a Dockerfile. From 0.6 on, that value would let two tasks use a shared volume at the same time.
 use std::sync::Arc;
 
-use super::record::Record;
+use super::row::Row;
 use super::writer::Writer;
 use crate::spec::{ServiceSpec, UpdateOrder};
 
@@ -14,7 +14,7 @@ impl Writer<'_> {
             let row = Arc::make_mut(&mut service);
             let proven = row.proven.as_mut().map(|it| &mut it.spec);
             if drop_from([Some(&mut row.spec), row.previous_spec.as_mut(), proven]) {
-                self.put(Record::Service(service));
+                self.put(Row::Service(service));
             }
         }
 
@@ -25,7 +25,7 @@ impl Writer<'_> {
                 [step.spec.as_mut(), before]
             });
             if drop_from(specs) {
-                self.put(Record::Deployment(deployment));
+                self.put(Row::Deployment(deployment));
             }
         }
     }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::find::no_such;
-use super::{ClusterState, Record, RecordKey, Volume, Writer};
+use super::{ClusterState, Row, RowKey, Volume, Writer};
 use crate::access::object::{is_ambiguous, is_named_after};
 use crate::access::{Object, ObjectKey, ObjectKind, Owner, Ownership, check_stack};
 use crate::command::Rejection;
@@ -68,16 +68,16 @@ impl Writer<'_> {
     }
 
     /// Removes the record of a row that is removed.
-    pub(super) fn forget_owner(&mut self, row: RecordKey) {
+    pub(super) fn forget_owner(&mut self, row: RowKey) {
         let key = match row {
-            RecordKey::Service(id) => ObjectKey::Service(id),
-            RecordKey::Network(id) => ObjectKey::Network(id),
-            RecordKey::Volume(id) => ObjectKey::Volume(id),
-            RecordKey::File(id) => ObjectKey::File(id),
+            RowKey::Service(id) => ObjectKey::Service(id),
+            RowKey::Network(id) => ObjectKey::Network(id),
+            RowKey::Volume(id) => ObjectKey::Volume(id),
+            RowKey::File(id) => ObjectKey::File(id),
             _ => return,
         };
         if let Some(row) = self.state.owners.rows.get(&key).cloned() {
-            self.remove(RecordKey::Ownership(key));
+            self.remove(RowKey::Ownership(key));
             if let Some(stack) = &row.owner.stack {
                 self.end_if_empty(stack);
             }
@@ -282,7 +282,7 @@ impl Writer<'_> {
         };
         let old = self.state.owners.rows.get(&object).cloned();
         if self.state.records_owners() && old.as_deref() != Some(&row) {
-            self.put(Record::Ownership(Arc::new(row)));
+            self.put(Row::Ownership(Arc::new(row)));
             if let Some(stack) = old.as_ref().and_then(|old| old.owner.stack.as_ref()) {
                 self.end_if_empty(stack);
             }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::find::no_such;
-use super::{ClusterState, Record, Writer, validate};
+use super::{ClusterState, Row, Writer, validate};
 use crate::access::check_stack;
 use crate::access::object::prefixes;
 use crate::command::Rejection;
@@ -149,7 +149,7 @@ impl Writer<'_> {
 
     fn put_preview(&mut self, mut row: Preview) {
         row.revision = self.index;
-        self.put(Record::Preview(Arc::new(row)));
+        self.put(Row::Preview(Arc::new(row)));
     }
 
     fn renew(&self, row: &mut Preview) -> Result<(), Rejection> {
@@ -199,7 +199,7 @@ impl Writer<'_> {
             }
         }
 
-        self.put(Record::PreviewSettings(Arc::new(new)));
+        self.put(Row::PreviewSettings(Arc::new(new)));
         Ok(())
     }
 
@@ -241,7 +241,7 @@ impl Writer<'_> {
         settings
             .allowances
             .retain(|_, it| *it != Allowance::default());
-        self.put(Record::PreviewSettings(Arc::new(settings)));
+        self.put(Row::PreviewSettings(Arc::new(settings)));
         Ok(())
     }
 }

@@ -2,7 +2,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::{ClusterState, Record, RecordKey, Role, Writer};
+use super::{ClusterState, Role, Row, RowKey, Writer};
 use crate::access::User;
 use crate::command::Rejection;
 use crate::id::UserId;
@@ -88,7 +88,7 @@ impl Writer<'_> {
         let (mut own, mut of_people) = (Vec::new(), Vec::new());
         for session in self.state.sessions.clone().values() {
             if !self.state.is_valid(session, self.at) {
-                self.remove(RecordKey::Session(session.id));
+                self.remove(RowKey::Session(session.id));
                 continue;
             }
             if session.user == new.user && subject(session) == subject(&new) {
@@ -109,16 +109,16 @@ impl Writer<'_> {
                 .min()
                 .filter(|_| sessions.len() >= sessions_max)
             {
-                self.remove(RecordKey::Session(*oldest));
+                self.remove(RowKey::Session(*oldest));
             }
         }
-        self.put(Record::Session(Arc::new(new)));
+        self.put(Row::Session(Arc::new(new)));
     }
 
     pub(super) fn expose_session(&mut self, secret_hash: &[u8; 32]) {
         if let Some(mut session) = self.state.with_secret(secret_hash, None, self.at).cloned() {
             session.is_exposed = true;
-            self.put(Record::Session(Arc::new(session)));
+            self.put(Row::Session(Arc::new(session)));
         }
     }
 
@@ -134,7 +134,7 @@ impl Writer<'_> {
             _ => DASHBOARD_SESSION_LIFE,
         };
 
-        self.put(Record::Session(Arc::new(Session {
+        self.put(Row::Session(Arc::new(Session {
             secret_hash: *token_hash,
             is_logged_in: true,
             expires_at: self.at + life,

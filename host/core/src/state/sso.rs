@@ -1,7 +1,7 @@
 //! Applies the commands for single sign-on.
 use std::sync::Arc;
 
-use super::{ClusterState, Record, RecordKey, Writer};
+use super::{ClusterState, Row, RowKey, Writer};
 use crate::access::{Identity, Provider, Sso, SsoCommand, SsoRule};
 use crate::command::Rejection;
 use crate::limits::SSO_RULES_MAX;
@@ -58,7 +58,7 @@ impl Writer<'_> {
             self.end_sessions(|_| true);
         }
         sso.provider = new.cloned();
-        self.put(Record::Sso(Arc::new(sso)));
+        self.put(Row::Sso(Arc::new(sso)));
         Ok(())
     }
 
@@ -74,7 +74,7 @@ impl Writer<'_> {
 
         sso.rules.push(rule);
         sso.rules.sort_by(|a, b| a.who.cmp(&b.who));
-        self.put(Record::Sso(Arc::new(sso)));
+        self.put(Row::Sso(Arc::new(sso)));
         Ok(())
     }
 
@@ -87,7 +87,7 @@ impl Writer<'_> {
         };
 
         sso.rules.remove(position);
-        self.put(Record::Sso(Arc::new(sso)));
+        self.put(Row::Sso(Arc::new(sso)));
         Ok(())
     }
 
@@ -98,7 +98,7 @@ impl Writer<'_> {
         let ids = Vec::from_iter(meant.map(|session| session.id));
 
         for id in &ids {
-            self.remove(RecordKey::Session(*id));
+            self.remove(RowKey::Session(*id));
         }
         ids.len()
     }

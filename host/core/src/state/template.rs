@@ -13,7 +13,7 @@ use crate::limits;
 use crate::spec::{Digest, Image, Placeholder, TaskTemplate};
 use crate::version::ClusterVersion;
 
-use super::{ClusterState, Node, Record, RecordKey, Service, Task, Writer};
+use super::{ClusterState, Node, Row, RowKey, Service, Task, Writer};
 
 /// The template that the tasks of one version of a service share.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -132,7 +132,7 @@ impl Writer<'_> {
         }
 
         let template = Arc::new(service.spec.task.clone());
-        self.put(Record::Template(Arc::new(SharedTemplate {
+        self.put(Row::Template(Arc::new(SharedTemplate {
             service: id,
             version,
             template,
@@ -147,7 +147,7 @@ impl Writer<'_> {
         let service = self.state.services.get(&id);
         let is_current = service.is_some_and(|service| service.template_version == version);
         if !is_current && !self.state.has_task_with_template(id, version) {
-            self.remove(RecordKey::Template(id, version));
+            self.remove(RowKey::Template(id, version));
         }
     }
 }

@@ -2,7 +2,7 @@
 use std::sync::Arc;
 
 use super::cluster::no_cluster;
-use super::{Availability, ClusterState, Record, Writer};
+use super::{Availability, ClusterState, Row, Writer};
 use crate::command::Rejection;
 use crate::upgrade::Upgrade;
 
@@ -53,7 +53,7 @@ impl Writer<'_> {
         let mut new = new.clone();
         (new.changed_at, new.revision) = (self.at, self.index);
         Arc::make_mut(&mut row).upgrade = Some(Arc::new(new));
-        self.put(Record::Cluster(row));
+        self.put(Row::Cluster(row));
         Ok(())
     }
 }

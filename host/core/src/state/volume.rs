@@ -13,7 +13,7 @@ use crate::spec::{TaskTemplate, VolumeSpec};
 use crate::time::Timestamp;
 use crate::version::ClusterVersion;
 
-use super::{ClusterState, Record, RecordKey, Task, Writer, find, validate};
+use super::{ClusterState, Row, RowKey, Task, Writer, find, validate};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Volume {
@@ -101,7 +101,7 @@ impl Writer<'_> {
             is_filling: false,
             backup: None,
         };
-        self.put(Record::Volume(Arc::new(volume)));
+        self.put(Row::Volume(Arc::new(volume)));
         self.record_owner(ObjectKey::Volume(id));
         Ok(())
     }
@@ -160,7 +160,7 @@ impl Writer<'_> {
             // The row is removed when the node has deleted the data.
             self.edit_volume(id, |volume| volume.removing = true);
         } else {
-            self.remove(RecordKey::Volume(id));
+            self.remove(RowKey::Volume(id));
         }
     }
 
@@ -171,7 +171,7 @@ impl Writer<'_> {
             let volume = self.state.volumes.get(id);
             match volume.filter(|volume| volume.deleted_on().contains(&node)) {
                 Some(volume) if volume.copy_set.is_some() => self.forget_copy(*id, node),
-                Some(_) => self.remove(RecordKey::Volume(*id)),
+                Some(_) => self.remove(RowKey::Volume(*id)),
                 None => {}
             }
         }

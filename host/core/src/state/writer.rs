@@ -8,7 +8,7 @@ use crate::id::{FileId, Index, NetworkId, NodeId, RequestKey, ServiceId, TaskId,
 use crate::limits;
 use crate::time::Timestamp;
 
-use super::{Answer, ClusterState, File, Network, Node, Record, RecordKey, Service, Task, Volume};
+use super::{Answer, ClusterState, File, Network, Node, Row, RowKey, Service, Task, Volume};
 
 pub(crate) struct Writer<'a> {
     pub(super) state: &'a mut ClusterState,
@@ -16,7 +16,7 @@ pub(crate) struct Writer<'a> {
     pub(super) index: Index,
     /// The time on the clock of the leader.
     pub(super) at: Timestamp,
-    touched: Vec<RecordKey>,
+    touched: Vec<RowKey>,
 }
 
 impl<'a> Writer<'a> {
@@ -29,14 +29,14 @@ impl<'a> Writer<'a> {
         }
     }
 
-    pub(super) fn put(&mut self, row: Record) {
+    pub(super) fn put(&mut self, row: Row) {
         self.touched.push(row.key());
-        self.state.put_record(row);
+        self.state.put_row(row);
     }
 
-    pub(super) fn remove(&mut self, key: RecordKey) {
+    pub(super) fn remove(&mut self, key: RowKey) {
         self.touched.push(key);
-        self.state.remove_record(key);
+        self.state.remove_row(key);
         self.forget_owner(key);
     }
 
@@ -46,7 +46,7 @@ impl<'a> Writer<'a> {
             let node = Arc::make_mut(&mut row);
             edit(node);
             node.version = self.index;
-            self.put(Record::Node(row));
+            self.put(Row::Node(row));
         }
     }
 
@@ -55,7 +55,7 @@ impl<'a> Writer<'a> {
     pub(super) fn edit_service(&mut self, id: ServiceId, edit: impl FnOnce(&mut Service)) {
         if let Some(mut row) = self.state.services.get(&id).cloned() {
             edit(Arc::make_mut(&mut row));
-            self.put(Record::Service(row));
+            self.put(Row::Service(row));
         }
     }
 
@@ -64,7 +64,7 @@ impl<'a> Writer<'a> {
             let task = Arc::make_mut(&mut row);
             edit(task);
             task.version = self.index;
-            self.put(Record::Task(row));
+            self.put(Row::Task(row));
         }
     }
 
@@ -73,7 +73,7 @@ impl<'a> Writer<'a> {
             let network = Arc::make_mut(&mut row);
             edit(network);
             network.version = self.index;
-            self.put(Record::Network(row));
+            self.put(Row::Network(row));
         }
     }
 
@@ -85,7 +85,7 @@ impl<'a> Writer<'a> {
                 super::copy_history::set_kept(self.state, set);
             }
             volume.version = self.index;
-            self.put(Record::Volume(row));
+            self.put(Row::Volume(row));
         }
     }
 
@@ -94,13 +94,13 @@ impl<'a> Writer<'a> {
             let file = Arc::make_mut(&mut row);
             edit(file);
             file.version = self.index;
-            self.put(Record::File(row));
+            self.put(Row::File(row));
         }
     }
 
     /// Stores the answer in case the request is repeated, and removes the oldest answers.
     pub(super) fn record(&mut self, key: RequestKey, outcome: &Outcome) {
-        self.put(Record::Answer(Arc::new(Answer {
+        self.put(Row::Answer(Arc::new(Answer {
             key,
             index: self.index,
             outcome: outcome.clone(),
@@ -110,12 +110,12 @@ impl<'a> Writer<'a> {
             let Some(oldest) = self.state.lookup.oldest_answer() else {
                 break;
             };
-            self.remove(RecordKey::Answer(oldest));
+            self.remove(RowKey::Answer(oldest));
         }
     }
 
     /// Returns the keys of the changed and removed rows, sorted and without duplicates.
-    pub(super) fn touched(mut self) -> Vec<RecordKey> {
+    pub(super) fn touched(mut self) -> Vec<RowKey> {
         self.touched.sort_unstable();
         self.touched.dedup();
         self.touched

@@ -6,7 +6,7 @@ use minicloud_core::command::Command;
 use minicloud_core::copies::{CopiesCommand, Fill, Filled, Undelete, replacement_name};
 use minicloud_core::id::{FileId, NetworkId, ServiceId, UserId, VolumeId};
 use minicloud_core::spec::{FileKind, FileSpec, Labels, Payload, ServiceSpec, VolumeSpec};
-use minicloud_core::state::{ClusterState, NodeDescription, Record};
+use minicloud_core::state::{ClusterState, NodeDescription, Row};
 use minicloud_core::version::ClusterVersion;
 use serde_json::json;
 
@@ -508,8 +508,8 @@ fn the_upgrade_keeps_what_no_other_stack_contests() {
         .unwrap();
     team.0.settle();
 
-    let is_record = |(_, row): (_, Record)| matches!(row, Record::Ownership(_));
-    assert!(!team.0.state.records().any(is_record));
+    let is_record = |(_, row): (_, Row)| matches!(row, Row::Ownership(_));
+    assert!(!team.0.state.rows().any(is_record));
     let wide = spec("shop_a", "shop", &["shop_{{.Service.Labels.x}}"]);
     assert_refused(team.service(SHOP, wide), "can be one of stack 'shop_api'");
 
@@ -550,10 +550,7 @@ fn the_upgrade_keeps_what_no_other_stack_contests() {
     }
 
     let mut loaded = ClusterState::default();
-    team.0
-        .state
-        .records()
-        .for_each(|(_, row)| loaded.put_record(row));
+    team.0.state.rows().for_each(|(_, row)| loaded.put_row(row));
     loaded.set_index(team.0.state.index);
     assert_eq!(loaded, team.0.state);
 

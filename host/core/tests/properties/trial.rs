@@ -8,7 +8,7 @@ use minicloud_core::id::{
     FileId, Index, NetworkId, NodeId, RequestKey, ServiceId, TaskId, VolumeId,
 };
 use minicloud_core::spec::{FileKind, FileSpec, Labels, NetworkSpec, Payload, VolumeSpec};
-use minicloud_core::state::{Availability, ClusterState, NodeDescription, RecordKey};
+use minicloud_core::state::{Availability, ClusterState, NodeDescription, RowKey};
 use minicloud_core::task::{TaskState, TaskStatus};
 
 use crate::events::Event;
@@ -128,13 +128,13 @@ impl Trial {
     }
 
     /// Applies a request to the state and to its copies, which must be equal afterwards.
-    fn apply_request(&mut self, request: &Request) -> (Outcome, Vec<RecordKey>) {
+    fn apply_request(&mut self, request: &Request) -> (Outcome, Vec<RowKey>) {
         let index = Index(self.world.state.index.0 + 1);
         let before = self.world.state.clone();
-        let (outcome, touched) = self.world.state.apply_entry(index, request);
+        let (outcome, touched) = self.world.state.apply(index, request);
 
         let decoded = encode_and_decode(request);
-        let (outcome_of_replica, touched_of_replica) = self.replica.apply_entry(index, &decoded);
+        let (outcome_of_replica, touched_of_replica) = self.replica.apply(index, &decoded);
         assert_eq!(outcome, outcome_of_replica);
         assert_eq!(touched, touched_of_replica);
         assert_eq!(self.world.state, self.replica);
@@ -150,9 +150,9 @@ impl Trial {
         }
 
         for key in &touched {
-            match self.world.state.record(*key) {
-                Some(row) => self.stored.put_record(row),
-                None => self.stored.remove_record(*key),
+            match self.world.state.row(*key) {
+                Some(row) => self.stored.put_row(row),
+                None => self.stored.remove_row(*key),
             }
         }
         self.stored.set_index(index);

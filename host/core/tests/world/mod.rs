@@ -83,7 +83,7 @@ impl World {
 
         let before = self.state.clone();
         let (outcome, touched) = self.state.apply(index, &request);
-        let events = event::events(&before, &self.state, &touched, request.at);
+        let events = event::between(&before, &self.state, &touched, request.at);
         self.events.extend(events);
         self.name_new_tasks();
         outcome

@@ -280,7 +280,7 @@ mod tests {
             key: None,
             command,
         };
-        state.apply_entry(index, &request).0.unwrap();
+        state.apply(index, &request).0.unwrap();
     }
 
     /// Three managers that are ready.

@@ -35,7 +35,6 @@ pub struct Unconfirmed {
 impl Cluster {
     /// Returns the state of the leader without asking the others. Returns `None` on a follower, and on a leader that
     /// may have lost its majority, because the fate of its entry would be unknown.
-    #[doc(hidden)]
     pub async fn read_unconfirmed(&self) -> Option<(ClusterState, Unconfirmed)> {
         if !self.is_leader() {
             return None;
@@ -58,7 +57,6 @@ impl Cluster {
     }
 
     /// Proposes a command that is based on such a state. Returns `None` if it is not applied, and never will be.
-    #[doc(hidden)]
     pub async fn propose_confirming(
         &self,
         read: Unconfirmed,

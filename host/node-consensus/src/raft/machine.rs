@@ -13,7 +13,7 @@ use std::sync::{Arc, Weak};
 use futures::{Stream, TryStreamExt};
 use minicloud_core::event::{self, Event};
 use minicloud_core::id::Index;
-use minicloud_core::state::{ClusterState, RecordKey};
+use minicloud_core::state::{ClusterState, RowKey};
 use minicloud_node_base::env::{Clock, Env};
 use openraft::entry::RaftEntry;
 use openraft::storage::{EntryResponder, RaftStateMachine};
@@ -191,7 +191,7 @@ impl Shared {
 struct Batch {
     state: ClusterState,
     position: Position,
-    touched: BTreeSet<RecordKey>,
+    touched: BTreeSet<RowKey>,
     events: Vec<Event>,
     /// The terms that started with these entries.
     terms: Vec<(u64, Index)>,
@@ -227,7 +227,7 @@ impl Batch {
             }
             EntryPayload::Normal(Proposal(request)) => {
                 let before = self.state.without_history();
-                let (outcome, touched) = self.state.apply_entry(index, &request);
+                let (outcome, touched) = self.state.apply(index, &request);
                 self.events
                     .extend(event::between(&before, &self.state, &touched, request.at));
                 recent.lock().push(&self.state, touched.len());
@@ -374,12 +374,12 @@ impl Shared {
             return Vec::new();
         }
 
-        let keys: BTreeSet<RecordKey> = before
-            .records()
-            .chain(snapshot.records())
+        let keys: BTreeSet<RowKey> = before
+            .rows()
+            .chain(snapshot.rows())
             .map(|(key, _)| key)
             .collect();
-        let keys: Vec<RecordKey> = keys.into_iter().collect();
+        let keys: Vec<RowKey> = keys.into_iter().collect();
         event::between(&before, snapshot, &keys, self.clock.now())
     }
 

@@ -203,7 +203,7 @@ impl Client {
             )
             .await?;
 
-            for (_, row) in snapshot.snapshot.0.records() {
+            for (_, row) in snapshot.snapshot.0.rows() {
                 frame::write(&mut stream, &row).await?;
             }
             stream.shutdown().await?;

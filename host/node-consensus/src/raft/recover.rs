@@ -57,7 +57,7 @@ pub async fn force_new_cluster(
         let index = Index(entry.index());
         if let EntryPayload::Normal(Proposal(request)) = &entry.payload {
             // A rejected command changes nothing.
-            let _ = state.apply_entry(index, request);
+            let _ = state.apply(index, request);
         }
         state.set_index(index);
     }

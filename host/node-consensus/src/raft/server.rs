@@ -7,7 +7,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use futures::{StreamExt, stream};
 use minicloud_core::id::{Index, NodeId};
-use minicloud_core::state::{ClusterState, Record};
+use minicloud_core::state::{ClusterState, Row};
 use minicloud_node_transport::frame;
 use minicloud_node_transport::router::StreamService;
 use minicloud_node_transport::{BoxStream, Peer};
@@ -188,8 +188,8 @@ async fn receive_snapshot(
     meta: SnapshotMeta,
 ) -> io::Result<Snapshot> {
     let mut state = ClusterState::default();
-    while let Some(row) = frame::read::<Record>(stream).await? {
-        state.put_record(row);
+    while let Some(row) = frame::read::<Row>(stream).await? {
+        state.put_row(row);
     }
 
     state.set_index(Index(meta.last_log_id.map_or(0, |id| id.index())));

@@ -10,7 +10,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 
 use minicloud_core::id::Index;
-use minicloud_core::state::{ClusterState, Record, RecordKey};
+use minicloud_core::state::{ClusterState, Row, RowKey};
 use minicloud_node_base::env::Env;
 use minicloud_node_transport::frame;
 use redb::{Builder, Database, ReadableDatabase, ReadableTable, TableDefinition};
@@ -35,7 +35,7 @@ pub(super) struct Position {
 /// The rows that a checkpoint writes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) enum Dirty {
-    Rows(BTreeSet<RecordKey>),
+    Rows(BTreeSet<RowKey>),
     /// All rows, because a snapshot has replaced the state.
     #[default]
     Everything,
@@ -77,12 +77,12 @@ impl StateStore {
             match dirty {
                 Dirty::Rows(keys) => {
                     for key in keys {
-                        put(&mut rows, *key, state.record(*key))?;
+                        put(&mut rows, *key, state.row(*key))?;
                     }
                 }
                 Dirty::Everything => {
                     rows.retain(|_, _| false)?;
-                    for (key, row) in state.records() {
+                    for (key, row) in state.rows() {
                         put(&mut rows, key, Some(row))?;
                     }
                 }
@@ -151,7 +151,7 @@ fn load(database: &Database) -> Result<(ClusterState, Position), redb::Error> {
 
     let mut state = ClusterState::default();
     for row in read.open_table(ROWS)?.iter()? {
-        state.put_record(decode::<Record>(row?.1.value())?);
+        state.put_row(decode::<Row>(row?.1.value())?);
     }
     state.set_index(Index(position.applied.map_or(0, |applied| applied.index())));
     Ok((state, position))
@@ -159,8 +159,8 @@ fn load(database: &Database) -> Result<(ClusterState, Position), redb::Error> {
 
 fn put(
     rows: &mut redb::Table<'_, &'static [u8], &'static [u8]>,
-    key: RecordKey,
-    row: Option<Record>,
+    key: RowKey,
+    row: Option<Row>,
 ) -> Result<(), redb::Error> {
     let key = encode(&key)?;
     match row {

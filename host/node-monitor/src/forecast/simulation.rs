@@ -181,9 +181,6 @@ impl Simulation {
             key: None,
             command,
         };
-        drop(
-            self.state
-                .apply_entry(Index(self.state.index.0 + 1), &request),
-        );
+        drop(self.state.apply(Index(self.state.index.0 + 1), &request));
     }
 }

@@ -45,7 +45,7 @@ pub fn write(contents: Contents, output: impl Write) -> io::Result<()> {
     append(&mut archive, SUMMARY, &summary)?;
 
     let mut rows = Vec::new();
-    for (_, row) in contents.state.records() {
+    for (_, row) in contents.state.rows() {
         rows.extend(frame::to_bytes(&row)?);
     }
     append(&mut archive, STATE, &rows)?;

@@ -55,19 +55,7 @@ pub const TASK_TMP: &str = "task-tmp";
 const USED_VOLUMES: &str = "volumes.used";
 
 /// Everything that a node creates in its data directory.
-pub fn entries() -> impl Iterator<Item = &'static str> {
-    ENTRIES.into_iter().chain([
-        TASK_FILES,
-        TASK_TMP,
-        USED_VOLUMES,
-        crate::worker::program::PROGRAMS,
-        crate::manager::monitor::FOLDER,
-    ])
-}
-
-/// The entries of version 0.3. Its type cannot grow.
-#[doc(hidden)]
-pub const ENTRIES: [&str; 13] = [
+pub const ENTRIES: &[&str] = &[
     IDENTITY,
     IMAGES,
     JOBS,
@@ -80,7 +68,12 @@ pub const ENTRIES: [&str; 13] = [
     SETTINGS,
     SOCKET_NAME,
     STARTING,
+    TASK_FILES,
+    TASK_TMP,
+    USED_VOLUMES,
     VOLUMES,
+    crate::manager::monitor::FOLDER,
+    crate::worker::program::PROGRAMS,
 ];
 
 /// A data directory that this process has locked. The lock is released when this value is dropped.

@@ -14,7 +14,7 @@ use anyhow::{Context, bail};
 use minicloud_client::types::BackupSummary;
 use minicloud_core::command::{Command, RestoredCluster};
 use minicloud_core::id::{Index, NodeId, VolumeId};
-use minicloud_core::state::{Availability, ClusterState, Record, Role};
+use minicloud_core::state::{Availability, ClusterState, Role, Row};
 use minicloud_core::version::ClusterVersion;
 use minicloud_node_base::disk::{FileError, at, create_dir, remove_dir};
 use minicloud_node_base::env::Env;
@@ -192,8 +192,8 @@ impl Unpacked {
         let mut frames = Vec::new();
         content.read_to_end(&mut frames)?;
         let mut frames = &frames[..];
-        while let Some(row) = frame::take::<Record>(&mut frames)? {
-            self.state.put_record(row);
+        while let Some(row) = frame::take::<Row>(&mut frames)? {
+            self.state.put_row(row);
         }
         self.state.set_index(summary.index);
         Ok(())
@@ -391,7 +391,7 @@ mod tests {
                 key: None,
                 command,
             };
-            state.apply_entry(Index(index), &request).0.unwrap();
+            state.apply(Index(index), &request).0.unwrap();
         }
 
         let summary = BackupSummary {

@@ -18,7 +18,7 @@ use tokio::io::AsyncWriteExt;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
-use crate::worker::executor::{Executor, RunTask, RunningTask, Streams, TaskError};
+use crate::worker::executor::{Executor, Launch, RunningTask, Streams, TaskError};
 
 /// How the tasks of a service behave.
 #[derive(Clone, Debug, Default)]
@@ -102,7 +102,7 @@ impl FakeExecutor {
     }
 
     /// Returns the arguments of the last start of this task.
-    pub fn run_of(&self, task: TaskId) -> Option<RunTask> {
+    pub fn run_of(&self, task: TaskId) -> Option<Launch> {
         self.running.lock().get(&task).map(|task| task.run.clone())
     }
 
@@ -131,21 +131,28 @@ impl Executor for FakeExecutor {
         error.map_or(Ok(()), |error| Err(TaskError::new(error)))
     }
 
-    async fn start(
+    async fn launch(
         &self,
-        run: RunTask,
+        run: Launch,
         net: TaskNet,
         _streams: Streams,
     ) -> Result<Arc<dyn RunningTask>, TaskError> {
+        if !run.recorders.values().all(|volume| volume.decline()) {
+            return Err(TaskError::new(
+                "this executor does not support volumes with copies",
+            ));
+        }
+        let net = net.with_settings(&run.assigned.template.settings);
+
         let behaviour = self
             .script
             .lock()
             .behaviours
-            .get(&run.service)
+            .get(&run.assigned.service_name)
             .cloned()
             .unwrap_or_default();
 
-        let name = format!("{}.{}", run.service, run.slot);
+        let name = format!("{}.{}", run.assigned.service_name, run.assigned.slot);
         self.asked.lock().push(format!("start {name}"));
         if !behaviour.start_delay.is_zero() {
             sleep(behaviour.start_delay).await;
@@ -179,14 +186,16 @@ impl Executor for FakeExecutor {
             tokio::spawn(Arc::clone(&task).greet());
         }
 
-        self.running.lock().insert(task.run.id, Arc::clone(&task));
+        self.running
+            .lock()
+            .insert(task.run.assigned.id, Arc::clone(&task));
         Ok(task)
     }
 }
 
 struct FakeTask {
     name: String,
-    run: RunTask,
+    run: Launch,
     behaviour: Behaviour,
     exit: watch::Sender<Option<Exit>>,
     listener: Mutex<Option<Listener>>,

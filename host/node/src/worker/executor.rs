@@ -3,7 +3,6 @@
 //! The `minicloud` binary implements it with the engine, so that this crate does not depend on
 //! wasmtime. Tests use `testing::FakeExecutor`. `agent` runs tasks with it, and the API checks
 //! uploaded components with it.
-mod v0_3;
 
 use std::any::Any;
 use std::collections::BTreeMap;
@@ -23,8 +22,6 @@ use minicloud_net::{PipeReader, TaskNet};
 use tokio::sync::mpsc;
 
 use crate::manager::files::Content;
-#[doc(hidden)]
-pub use v0_3::{RunMount, RunTask};
 
 /// Runs components as tasks.
 #[async_trait]
@@ -56,29 +53,7 @@ pub trait Executor: Send + Sync + 'static {
         task: Launch,
         net: TaskNet,
         streams: Streams,
-    ) -> Result<Arc<dyn RunningTask>, TaskError> {
-        if !task.recorders.values().all(|volume| volume.decline()) {
-            return Err(TaskError::new(
-                "this executor does not support volumes with copies",
-            ));
-        }
-
-        let net = net.with_settings(&task.assigned.template.settings);
-        self.start(task.into(), net, streams).await
-    }
-
-    /// What an executor for version 0.3 implements instead of [`Executor::launch`].
-    #[doc(hidden)]
-    async fn start(
-        &self,
-        _: RunTask,
-        _: TaskNet,
-        _: Streams,
-    ) -> Result<Arc<dyn RunningTask>, TaskError> {
-        Err(TaskError::new(
-            "this executor starts tasks only with 'launch'",
-        ))
-    }
+    ) -> Result<Arc<dyn RunningTask>, TaskError>;
 
     /// Called with each new view. The executor may drop what it keeps for services that have been removed.
     fn note_view(&self, _: &NodeView) {}

@@ -8,7 +8,7 @@ use async_trait::async_trait;
 use minicloud_core::spec::Digest;
 use minicloud_core::task::{Exit, LogStream, TaskUsage};
 use minicloud_net::TaskNet;
-use minicloud_node::worker::executor::{Executor, RunTask, RunningTask, Streams, TaskError};
+use minicloud_node::worker::executor::{Executor, Launch, RunningTask, Streams, TaskError};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::sync::{Notify, watch};
 
@@ -40,19 +40,26 @@ impl Executor for EchoExecutor {
         }
     }
 
-    async fn start(
+    async fn launch(
         &self,
-        run: RunTask,
+        run: Launch,
         net: TaskNet,
         Streams { log, .. }: Streams,
     ) -> Result<Arc<dyn RunningTask>, TaskError> {
+        if !run.recorders.values().all(|volume| volume.decline()) {
+            return Err(TaskError::new(
+                "this executor does not support volumes with copies",
+            ));
+        }
+        let net = net.with_settings(&run.assigned.template.settings);
+
         let listener = net
-            .listen(([0, 0, 0, 0], run.http_port).into(), 64)
+            .listen(([0, 0, 0, 0], run.assigned.template.http_port).into(), 64)
             .map_err(|error| TaskError::new(error.to_string()))?;
 
         log(
             LogStream::Stdout,
-            format!("slot {} is up\n", run.slot).as_bytes(),
+            format!("slot {} is up\n", run.assigned.slot).as_bytes(),
         );
 
         let last_words = Arc::clone(&log);
@@ -88,7 +95,7 @@ impl Executor for EchoExecutor {
             _net: net,
         });
 
-        let end = match run.args.first().map(String::as_str) {
+        let end = match run.assigned.template.args.first().map(String::as_str) {
             Some(FAILS) => Some(Exit::Failed { code: 3 }),
             Some(ENDS) => Some(Exit::Completed),
             _ => None,

@@ -20,7 +20,7 @@ use std::path::{Path, PathBuf};
 use minicloud_core::command::{Change, Command};
 use minicloud_core::id::{Index, NodeId};
 use minicloud_core::spec::VolumeSpec;
-use minicloud_core::state::{Availability, ClusterState, Record, Role, Row};
+use minicloud_core::state::{Availability, ClusterState, Role, Row};
 use minicloud_core::version::ClusterVersion;
 use minicloud_node::backup::{self, Contents, Part};
 use minicloud_node::consensus::bootstrap::ClusterOptions;
@@ -41,8 +41,6 @@ struct Version {
     folder: PathBuf,
     commands: Vec<Command>,
     rows: Vec<Row>,
-    /// The kinds of rows since version 0.5.
-    records: Vec<Record>,
     /// Backups exist since version 0.3.
     backup: Option<fn(ClusterState) -> Contents>,
 }
@@ -59,35 +57,30 @@ fn versions() -> [Version; 5] {
             folder: folder("v0.1"),
             commands: v0_1::commands(),
             rows: v0_1::rows(),
-            records: Vec::new(),
             backup: None,
         },
         Version {
             folder: folder("v0.2"),
             commands: v0_2::commands(),
             rows: v0_2::rows(),
-            records: Vec::new(),
             backup: None,
         },
         Version {
             folder: folder("v0.3"),
             commands: v0_3::commands(),
             rows: v0_3::rows(),
-            records: Vec::new(),
             backup: Some(v0_3::backup),
         },
         Version {
             folder: folder("v0.4"),
             commands: v0_4::commands(),
             rows: v0_4::rows(),
-            records: Vec::new(),
             backup: Some(v0_4::backup),
         },
         Version {
             folder: folder("v0.5"),
             commands: v0_5::commands(),
             rows: v0_5::rows(),
-            records: v0_5::records(),
             backup: Some(v0_5::backup),
         },
     ]
@@ -114,9 +107,6 @@ impl Version {
         let mut state = ClusterState::default();
         for row in &self.rows {
             state.put_row(row.clone());
-        }
-        for record in &self.records {
-            state.put_record(record.clone());
         }
         state.set_index(Index(self.applied().index()));
         state
@@ -296,8 +286,8 @@ fn read_backup(version: &Version, written: Contents) {
 
     let mut read = ClusterState::default();
     let mut rows = &rows[..];
-    while let Some(row) = frame::take::<Record>(&mut rows).unwrap() {
-        read.put_record(row);
+    while let Some(row) = frame::take::<Row>(&mut rows).unwrap() {
+        read.put_row(row);
     }
     read.set_index(version.state().index);
     assert_eq!(read, version.state());
@@ -312,7 +302,7 @@ fn every_command_change_and_row_is_tested() {
         [23, 14, 8],
         [30, 15, 10],
         [36, 18, 13],
-        [36, 18, 13],
+        [36, 18, 18],
     ]) {
         let has: BTreeSet<usize> = version.commands.iter().map(number_of_command).collect();
         assert!(has.into_iter().eq(0..commands), "commands");
@@ -413,6 +403,11 @@ fn number_of_row(row: &Row) -> usize {
         Row::User(_) => 10,
         Row::Audit(_) => 11,
         Row::Session(_) => 12,
+        Row::Deployment(_) => 13,
+        Row::Ownership(_) => 14,
+        Row::Preview(_) => 15,
+        Row::PreviewSettings(_) => 16,
+        Row::Sso(_) => 17,
     }
 }
 

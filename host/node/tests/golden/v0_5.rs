@@ -12,7 +12,7 @@ use minicloud_core::deployment::{Deployment, DeploymentCommand};
 use minicloud_core::id::{DeploymentId, Index, NodeId, PreviewId, VolumeId};
 use minicloud_core::preview::{Preview, PreviewCommand};
 use minicloud_core::spec::RouteAccess;
-use minicloud_core::state::{ClusterState, Record, Row};
+use minicloud_core::state::{ClusterState, Row};
 use minicloud_core::time::Timestamp;
 use minicloud_core::version::ClusterVersion;
 use minicloud_node::backup::Contents;
@@ -43,7 +43,12 @@ pub fn commands() -> Vec<Command> {
     commands
 }
 
-pub fn rows() -> Vec<Row> {
+pub(crate) fn rows() -> Vec<Row> {
+    [changed_rows(), new_kinds_of_rows()].concat()
+}
+
+/// The rows of version 0.4, with their new fields.
+fn changed_rows() -> Vec<Row> {
     let mut rows = v0_4::rows();
     for row in &mut rows {
         match row {
@@ -133,24 +138,24 @@ fn copy_commands() -> [CopiesCommand; 6] {
     ]
 }
 
-pub fn records() -> Vec<Record> {
+fn new_kinds_of_rows() -> Vec<Row> {
     let owner = json!({"stack": "shop", "rivals": ["shop_api"], "mounted_by": ["bank"]});
     let ownership = json!({"object": {"Volume": VolumeId(405)}, "owner": owner});
     vec![
-        Record::Deployment(Arc::new(deployment())),
-        Record::Ownership(Arc::new(from_value(ownership).unwrap())),
-        Record::Preview(Arc::new(preview())),
-        Record::PreviewSettings(Arc::new(
+        Row::Deployment(Arc::new(deployment())),
+        Row::Ownership(Arc::new(from_value(ownership).unwrap())),
+        Row::Preview(Arc::new(preview())),
+        Row::PreviewSettings(Arc::new(
             from_value(json!({"domain": "pr.test", "allowances": {"shop": allowance()}})).unwrap(),
         )),
-        Record::Sso(Arc::new(
+        Row::Sso(Arc::new(
             from_value(json!({"provider": provider(), "rules": [rule()]})).unwrap(),
         )),
     ]
 }
 
 fn deployment() -> Deployment {
-    let spec = rows().into_iter().find_map(|row| match row {
+    let spec = changed_rows().into_iter().find_map(|row| match row {
         Row::Service(service) => Some(service.spec.clone()),
         _ => None,
     });
@@ -262,7 +267,7 @@ fn rule() -> Value {
 }
 
 fn sso_commands() -> [SsoCommand; 6] {
-    let session = rows().into_iter().find_map(|row| match row {
+    let session = changed_rows().into_iter().find_map(|row| match row {
         Row::Session(session) => Some(session),
         _ => None,
     });

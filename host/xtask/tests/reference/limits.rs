@@ -18,7 +18,6 @@ struct Constant {
     kind: String,
     expression: String,
     doc: String,
-    is_hidden: bool,
     /// A name in an expression means a constant of the same file first.
     file: PathBuf,
 }
@@ -50,14 +49,12 @@ fn the_page_is_up_to_date() {
 /// Reads the constants in a paragraph of source code.
 fn constants(paragraph: &str, file: &Path) -> Vec<Constant> {
     let mut constants = Vec::new();
-    let (mut doc, mut code, mut is_hidden) = (String::new(), String::new(), false);
+    let (mut doc, mut code) = (String::new(), String::new());
 
     for line in paragraph.lines() {
         if let Some(text) = line.strip_prefix("///") {
             doc.push_str(text);
-        } else if line.starts_with("#[") {
-            is_hidden |= line == "#[doc(hidden)]";
-        } else if !line.trim_start().starts_with("//") {
+        } else if !line.starts_with("#[") && !line.trim_start().starts_with("//") {
             code.push_str(&format!(" {}", line.trim()));
         }
         let Some(item) = code.strip_suffix(';') else {
@@ -73,11 +70,10 @@ fn constants(paragraph: &str, file: &Path) -> Vec<Constant> {
                 kind: kind.to_owned(),
                 expression: expression.to_owned(),
                 doc: doc.clone(),
-                is_hidden,
                 file: file.to_owned(),
             });
         }
-        (doc, code, is_hidden) = (String::new(), String::new(), false);
+        (doc, code) = (String::new(), String::new());
     }
     constants
 }
@@ -90,7 +86,7 @@ fn find<'a>(listed: &str, all: &'a [Constant]) -> &'a Constant {
             .file
             .to_string_lossy()
             .contains(&format!("{package}/src/"));
-        it.name == name && is_in_package && !it.is_hidden
+        it.name == name && is_in_package
     }));
 
     let [constant] = found[..] else {
@@ -115,7 +111,7 @@ fn evaluate(constant: &Constant, all: &[Constant]) -> Vec<u128> {
         let named = all
             .iter()
             .filter(|other| other.name == name && !std::ptr::eq(*other, constant));
-        let nearest = named.min_by_key(|other| (other.file != constant.file, other.is_hidden))?;
+        let nearest = named.min_by_key(|other| other.file != constant.file)?;
         evaluate(nearest, all).first().copied()
     };
 
@@ -155,8 +151,7 @@ fn constants_become_rows() {
 pub const A_BYTES: usize = B_BYTES * 2;
 pub(crate) const B_BYTES: usize =
     4 << 10;
-/// Old.
-#[doc(hidden)]
+/// The count.
 pub const C: u8 = 1;
 /// Twice [`C`]. A change needs a new cluster version.
 const D: u8 = 2;";

@@ -48,7 +48,7 @@ pub fn run(input: &[u8]) {
         return;
     };
     let number = usize::from(letter.wrapping_sub(b'a'));
-    let kind = StreamKind::all().cycle().nth(number).unwrap();
+    let kind = StreamKind::ALL[number % StreamKind::ALL.len()];
 
     let world = &*WORLD;
     block_on(async {

@@ -244,7 +244,7 @@ fn a_large_file_is_one_transaction_and_has_limits() {
     std::fs::create_dir_all(&root).unwrap();
     let file = std::fs::File::create(root.join("1.sql")).unwrap();
     file.set_len((16 << 20) + 1).unwrap();
-    let error = folder::read(&root).err();
+    let error = migrations_in(&root).err();
     std::fs::remove_dir_all(root).unwrap();
     assert_eq!(error.unwrap(), "1.sql is larger than 16 MiB: split it");
 }

@@ -7,7 +7,7 @@ use crate::command::Rejection;
 use crate::deployment::{Deployment, DeploymentKind, DeploymentState, STACK_LABEL, Step};
 use crate::id::{DeploymentId, FileId};
 use crate::limits::DEPLOYMENTS_KEPT;
-use crate::state::{ClusterState, RecordKey, Service, Writer};
+use crate::state::{ClusterState, RowKey, Service, Writer};
 
 impl ClusterState {
     pub fn deployments(&self) -> impl Iterator<Item = &Arc<Deployment>> {
@@ -206,13 +206,13 @@ impl Writer<'_> {
             .into_iter()
             .flat_map(|rows| rows.into_iter().skip(DEPLOYMENTS_KEPT));
         for id in Vec::from_iter(old.map(|row| row.id)) {
-            self.remove(RecordKey::Deployment(id));
+            self.remove(RowKey::Deployment(id));
         }
     }
 
     pub(in crate::state) fn forget_deployments(&mut self, stack: &str) {
         for id in Vec::from_iter(self.state.history_of(stack).iter().map(|row| row.id)) {
-            self.remove(RecordKey::Deployment(id));
+            self.remove(RowKey::Deployment(id));
         }
     }
 

@@ -6,7 +6,7 @@ use crate::access::object::is_named_after;
 use crate::command::Rejection;
 use crate::deployment::{Deployment, DeploymentFailure, DeploymentState};
 use crate::preview::{Preview, PreviewState, PreviewStep};
-use crate::state::{ClusterState, RecordKey, Service, Volume, Writer};
+use crate::state::{ClusterState, RowKey, Service, Volume, Writer};
 
 impl ClusterState {
     pub fn preview_step(&self, row: &Preview) -> PreviewStep {
@@ -158,13 +158,13 @@ impl Writer<'_> {
         let before = self.state.clone();
         let is_own = |name: &str| is_named_after(name, &row.stack);
         for file in before.files.values().filter(|it| is_own(&it.spec.name)) {
-            self.remove(RecordKey::File(file.id));
+            self.remove(RowKey::File(file.id));
         }
         for network in before.networks.values().filter(|it| is_own(&it.spec.name)) {
-            self.remove(RecordKey::Network(network.id));
+            self.remove(RowKey::Network(network.id));
         }
         self.forget_deployments(&row.stack);
-        self.remove(RecordKey::Preview(row.id));
+        self.remove(RowKey::Preview(row.id));
     }
 
     /// Returns the number of volumes, which includes their snapshots.

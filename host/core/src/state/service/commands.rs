@@ -11,7 +11,7 @@ use crate::id::{Index, ServiceId};
 use crate::spec::{ServiceMode, ServiceSpec};
 
 use super::super::http_route::routed_since;
-use super::super::{Record, Writer, find, validate};
+use super::super::{Row, Writer, find, validate};
 use super::Service;
 use super::versions::has_changed;
 
@@ -52,7 +52,7 @@ impl Writer<'_> {
             updated_at: self.at,
             version: self.index,
         };
-        self.put(Record::Service(Arc::new(service)));
+        self.put(Row::Service(Arc::new(service)));
         self.keep_template(id);
         self.record_owner(ObjectKey::Service(id));
         self.note_uses(id, &spec.task);

@@ -71,10 +71,7 @@ fn take(shared: &Shared, written: &Position) -> Option<(ClusterState, Position, 
 }
 
 impl Dirty {
-    pub(super) fn extend(
-        &mut self,
-        keys: impl IntoIterator<Item = minicloud_core::state::RecordKey>,
-    ) {
+    pub(super) fn extend(&mut self, keys: impl IntoIterator<Item = minicloud_core::state::RowKey>) {
         if let Dirty::Rows(rows) = self {
             rows.extend(keys);
         }

@@ -12,7 +12,7 @@ use minicloud_backup::s3::while_busy;
 use minicloud_client::types::{BACKUP_PAUSED, BucketAccess};
 use minicloud_core::certificate::SealedKey;
 use minicloud_core::id::NodeId;
-use minicloud_core::state::{ClusterState, Record, Volume};
+use minicloud_core::state::{ClusterState, Row, Volume};
 use minicloud_core::time::Timestamp;
 use minicloud_node_base::disk::{create_dir, remove_dir};
 use minicloud_node_base::env::{Env, spawn_blocking};
@@ -76,7 +76,7 @@ impl Buckets<'_> {
                 // It stays deleted. If a worker has kept it, it can return with its backup.
                 if current.is_some_and(|row| row.deletion().is_some()) {
                     volume.backup = Some(backup);
-                    state.put_record(Record::Volume(Arc::new(volume)));
+                    state.put_row(Row::Volume(Arc::new(volume)));
                 }
                 continue;
             }
@@ -98,7 +98,7 @@ impl Buckets<'_> {
                 });
             }
             volume.backup = Some(backup);
-            state.put_record(Record::Volume(Arc::new(volume)));
+            state.put_row(Row::Volume(Arc::new(volume)));
         }
 
         if let Some(mut cluster) = state.cluster.clone() {
@@ -109,7 +109,7 @@ impl Buckets<'_> {
                 backups.outcome.problem = Some(BACKUP_PAUSED.to_owned());
                 report.paused.push(backups.plan.url.clone());
             }
-            state.put_record(Record::Cluster(cluster));
+            state.put_row(Row::Cluster(cluster));
         }
         Ok(())
     }

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use minicloud_core::id::NodeId;
-use minicloud_core::state::{ClusterState, Record, Volume};
+use minicloud_core::state::{ClusterState, Row, Volume};
 
 use super::super::data_dir::VOLUMES;
 
@@ -35,7 +35,7 @@ pub(super) fn hold_back_lost_volumes(
             volume.is_filling = true;
             names.push(volume.spec.name.clone());
         }
-        state.put_record(Record::Volume(Arc::new(volume)));
+        state.put_row(Row::Volume(Arc::new(volume)));
     }
     names.sort();
     names
