@@ -135,7 +135,7 @@ async fn remove_volumes(client: &Client, service: &str) {
         let removing = async {
             // A volume is in use until its service is gone.
             wait_for_removal(client, service, WaitFlags::QUIET).await?;
-            anyhow::Ok(client.remove_volume_with(&volume.name, &request).await?)
+            anyhow::Ok(client.remove_volume(&volume.name, &request).await?)
         };
         if let Err(error) = removing.await {
             warn(&[format!("cannot remove the volume {}: {error}", volume.name)]);

@@ -197,16 +197,11 @@ fn run_node(request: DaemonRequest, ready: impl FnOnce()) -> anyhow::Result<Stop
             data_dir: request.data_dir,
             executor,
             bundled: bundled::images(),
+            page: minicloud_bundled::DASHBOARD,
             has_space: minicloud_engine::has_space,
         };
 
-        let node = Node::start_with(
-            options,
-            request.start,
-            request.reopen,
-            minicloud_bundled::DASHBOARD,
-        )
-        .await?;
+        let node = Node::start(options, request.start, request.reopen).await?;
         ready();
         // This thread has built the node, and only waits from here on.
         minicloud_heap::trim_thread();

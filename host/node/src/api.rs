@@ -51,7 +51,6 @@ mod user;
 mod volume;
 
 use std::io;
-use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -60,12 +59,12 @@ use axum::extract::DefaultBodyLimit;
 use axum::http::header::CONTENT_TYPE;
 use axum::routing::get;
 use bytes::Bytes;
+use minicloud_client::socket;
 use minicloud_client::types::ErrorBody;
 use minicloud_core::erased::Erased;
 use minicloud_node_registry::limits::IMAGE_BYTES_MAX;
 use parking_lot::Mutex;
 use tokio::net::UnixListener;
-use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
@@ -74,74 +73,29 @@ use utoipa::OpenApi;
 use utoipa_axum::router::{OpenApiRouter, UtoipaMethodRouterExt};
 use utoipa_axum::routes;
 
-use crate::addresses::CurrentAddresses;
 use crate::limits::{API_BODY_BYTES_MAX, API_DRAIN_MAX, LOGIN_BODY_BYTES_MAX, SIGN_INS_MAX};
-use crate::worker::checkup::Checks;
-use crate::worker::monitor::{MonitorService, Reporter};
 use crate::worker::program::Programs;
 
 use access::{Caller, ProvenImages, RefusalPace, Roles, Schemes};
-pub use context::NodeApi;
+pub(crate) use context::NodeApi;
 pub(crate) use dashboard::DashboardService;
 pub use dashboard::Page;
 use listener::ApiListener;
-pub use minicloud_service_spec::authorities::authority_problem;
-pub use minicloud_service_spec::{detached_spec, detached_spec_with};
 use monitor::{Monitoring, Port};
 pub(crate) use remote::RemoteApi;
 
 /// The API after its socket was opened. See the module.
-pub struct Api {
+pub(crate) struct Api {
     listener: UnixListener,
     path: PathBuf,
     router: Router,
     shared: Arc<Shared>,
-    /// Only a complete node polls the others, and serves metrics.
-    is_complete: bool,
     port: Option<Port>,
-}
-
-/// The parts of a complete node that [`NodeApi`] lacks, because released programs build that.
-pub(crate) struct Extras {
-    /// [`NodeApi::addresses`] contains only those at the start.
-    pub(crate) current: watch::Receiver<CurrentAddresses>,
-    pub(crate) remote: Arc<RemoteApi>,
-    pub(crate) checks: Option<Checks>,
-    pub(crate) monitor: MonitorService,
-    pub(crate) metrics: Option<SocketAddr>,
-    pub(crate) page: Page,
 }
 
 impl Api {
     /// Opens the socket in the data directory of the node. Fails if another node listens there.
     pub async fn bind(api: NodeApi) -> io::Result<Api> {
-        let (_, current) = watch::channel(CurrentAddresses::new(api.addresses));
-        let extras = Extras {
-            current,
-            remote: Arc::new(RemoteApi::new()),
-            checks: None,
-            monitor: MonitorService::new(Arc::new(Reporter {
-                node: api.own_id(),
-                started_at: api.clock.now(),
-                data_dir: api.data_dir.clone(),
-                has_space: |_| true,
-                usage: api.facts.process_usage(),
-                view: api.session.view(),
-                switch: api.switch.clone(),
-                running: api.facts.running.clone(),
-                ingress: api.facts.ingress.clone(),
-                volumes: api.volumes.clone(),
-                volume_sizes: Default::default(),
-                exporter: Arc::default(),
-                totals: Mutex::default(),
-            })),
-            metrics: None,
-            page: &[],
-        };
-        Api::bind_with(api, extras).await
-    }
-
-    pub(crate) async fn bind_with(api: NodeApi, extras: Extras) -> io::Result<Api> {
         let path = socket::path(&api.data_dir);
         let listener = socket::bind(&path).await?;
         info!(socket = %path.display(), "the API is available");
@@ -149,12 +103,8 @@ impl Api {
         let (router, description) = described();
         let shared = Arc::new(Shared {
             programs: Programs::of(&api.data_dir),
-            monitoring: Erased::new(Monitoring::new(&api, extras.monitor)),
+            monitoring: Erased::new(Monitoring::new(&api)),
             api: Erased::new(api),
-            current: extras.current,
-            checks: extras.checks.map(Erased::new),
-            remote: Erased::new(extras.remote),
-            page: extras.page,
             ending: CancellationToken::new(),
             roles: Roles::of_description(&description),
             proven_images: ProvenImages::default(),
@@ -165,7 +115,7 @@ impl Api {
         });
         let router = with_layers(router, &description, shared.clone());
         shared.remote.set(Some((shared.clone(), router.clone())));
-        let port = match extras.metrics {
+        let port = match shared.metrics {
             Some(address) => Some(Port::open(&shared, address).await),
             None => None,
         };
@@ -174,7 +124,6 @@ impl Api {
             listener,
             path,
             router,
-            is_complete: shared.checks.is_some(),
             shared,
             port,
         })
@@ -206,8 +155,7 @@ impl Api {
                 }
             };
             let monitoring = async {
-                if let Some(dashboard) = self.shared.remote.dashboard().filter(|_| self.is_complete)
-                {
+                if let Some(dashboard) = self.shared.remote.dashboard() {
                     monitor::run(self.shared.clone(), self.port, dashboard, shutdown.clone()).await;
                 }
             };
@@ -222,11 +170,7 @@ impl Api {
 /// What all requests share.
 struct Shared {
     api: Erased<NodeApi>,
-    current: watch::Receiver<CurrentAddresses>,
-    checks: Option<Erased<Checks>>,
-    remote: Erased<Arc<RemoteApi>>,
     monitoring: Erased<Monitoring>,
-    page: Page,
     programs: Programs,
     /// Cancelled when the API stops, so that streams end.
     ending: CancellationToken,

@@ -35,7 +35,6 @@ pub use copies::explain_copy;
 pub use options::{NodeOptions, Reopen, Start};
 pub use settings::Settings;
 
-use crate::api::Page;
 use crate::node::data_dir::DataDir;
 use enter::{PidFile, StartingFile};
 use parts::Parts;
@@ -55,33 +54,18 @@ impl Node {
     ///
     /// The future is boxed, because Rust compiles an `async fn` in each crate that awaits it. The
     /// program and each test would compile the whole node again.
-    pub fn start(options: NodeOptions, start: Start) -> BoxFuture<'static, anyhow::Result<Node>> {
-        Node::start_with(options, start, Reopen::default(), &[])
-    }
-
-    /// Like [`Node::start`] with [`Start::Open`], but changes settings of the node first.
-    pub fn reopen(
-        options: NodeOptions,
-        reopen: Reopen,
-    ) -> BoxFuture<'static, anyhow::Result<Node>> {
-        Node::start_with(options, Start::Open, reopen, &[])
-    }
-
-    /// Does either, and serves `page` as the dashboard.
-    pub fn start_with(
+    pub fn start(
         options: NodeOptions,
         start: Start,
         reopen: Reopen,
-        page: Page,
     ) -> BoxFuture<'static, anyhow::Result<Node>> {
-        Box::pin(Self::start_parts(options, start, reopen, page))
+        Box::pin(Self::start_parts(options, start, reopen))
     }
 
     async fn start_parts(
         options: NodeOptions,
         start: Start,
         reopen: Reopen,
-        page: Page,
     ) -> anyhow::Result<Node> {
         // This only fails if the process already has a provider. The node then uses that one.
         let _ = minicloud_node_transport::tls_provider().install_default();
@@ -99,7 +83,7 @@ impl Node {
         let pid = written.or_else(|_| PidFile::write(&folder))?;
 
         let stop = CancellationToken::new();
-        let parts = Parts::start(options, entered, &reopen, page, &stop).await?;
+        let parts = Parts::start(options, entered, &reopen, &stop).await?;
         if let Some(original) = parts.session.original() {
             let error = copies::give_up(&folder, original);
             parts.stop().await;
@@ -116,16 +100,7 @@ impl Node {
     }
 
     /// Runs until `end` resolves, the API stops the node, consensus fails, or the node turns out to be
-    /// a copy. Then stops the node gracefully.
-    pub fn run_until(
-        self,
-        end: impl Future<Output = ()> + Send + 'static,
-    ) -> BoxFuture<'static, ()> {
-        let running = self.run(Box::pin(end));
-        Box::pin(async move { drop(running.await) })
-    }
-
-    /// Like [`Node::run_until`]. It fails if the node has stopped although nobody has asked it to.
+    /// a copy. Then stops the node gracefully. Fails if the node has stopped although nobody has asked it to.
     pub fn run(self, end: BoxFuture<'static, ()>) -> BoxFuture<'static, anyhow::Result<()>> {
         Box::pin(self.run_parts(end))
     }

@@ -6,8 +6,7 @@ use minicloud_client::image::ImageDefaults;
 use minicloud_client::types::{CreateService, ErrorBody, FileUse};
 use minicloud_core::id::{FileId, NetworkId};
 use minicloud_core::spec::{
-    Bucket, BucketSpec, Digest, EgressRule, FileKind, FileReference, Image, NetworkAttachment,
-    ServiceSpec,
+    Bucket, BucketSpec, EgressRule, FileKind, FileReference, Image, NetworkAttachment, ServiceSpec,
 };
 use minicloud_core::state::ClusterState;
 
@@ -15,18 +14,8 @@ use super::create;
 use super::names::reference_to;
 use crate::SpecError;
 
-/// Returns the spec that a node would make of the request, for an image without defaults. It needs
-/// no cluster, and is only good for checks: its ids and its digest refer to nothing.
-pub fn detached_spec(request: CreateService) -> Result<ServiceSpec, ErrorBody> {
-    let image = Image {
-        name: request.image.clone(),
-        digest: Digest([0; 32]),
-    };
-    Ok(detached(request, image, ImageDefaults::default())?)
-}
-
-/// Returns the same for a known image, with the defaults of a cluster that is up to date.
-pub fn detached_spec_with(
+/// Returns the spec that an up-to-date cluster would make of the request. It is only good for checks.
+pub fn detached_spec(
     request: CreateService,
     image: Image,
     defaults: ImageDefaults,

@@ -25,7 +25,7 @@ use minicloud_core::spec::{
 use minicloud_core::state::ClusterState;
 
 pub use create::{create, volume_of_image};
-pub use detached::{detached, detached_spec, detached_spec_with};
+pub use detached::{detached, detached_spec};
 pub use error::SpecError;
 pub use one_off::one_off;
 pub use update::update;

@@ -22,7 +22,7 @@ use minicloud_core::spec::{
     ServiceSpec,
 };
 
-use crate::{SpecError, detached_spec_with};
+use crate::{SpecError, detached_spec};
 pub use data::{clones, scrub_steps};
 
 /// Tasks find the name of their preview in this variable.
@@ -64,7 +64,7 @@ impl<'a> Confiner<'a> {
             request.networks.clone(),
             request.image == minicloud_core::external::IMAGE,
         );
-        let mut spec = detached_spec_with(request, image, defaults)
+        let mut spec = detached_spec(request, image, defaults)
             .map_err(|body| SpecError::invalid(body.error))?;
         let original = spec.name.clone();
 

@@ -10,10 +10,10 @@ use std::collections::BTreeMap;
 
 use anyhow::{Context, bail};
 use ipnet::Ipv4Net;
-use minicloud_client::image::Reference;
+use minicloud_client::image::{ImageDefaults, Reference};
 use minicloud_compose::{Content, Loaded, Project, ProjectFile, Service, Source};
 use minicloud_core::spec::{
-    Digest, FileKind, FileSpec, NetworkSpec, Payload, PlacementPreference, VolumeSpec,
+    Digest, FileKind, FileSpec, Image, NetworkSpec, Payload, PlacementPreference, VolumeSpec,
 };
 use minicloud_core::state::Setting;
 use minicloud_core::version::ClusterVersion;
@@ -187,7 +187,11 @@ fn spec(loaded: &Loaded, keys: &Keys, service: &Service) -> anyhow::Result<()> {
         ));
     }
 
-    let spec = detached_spec(request)
+    let image = Image {
+        name: request.image.clone(),
+        digest: Digest([0; 32]),
+    };
+    let spec = detached_spec(request, image, ImageDefaults::default())
         .map_err(|body| anyhow::anyhow!("{}: {}", keys.path(&[], None), body.error))?;
     spec.find_mistake(VERSION)
         .map_err(|mistake| match (mistake.setting, mistake.entry) {

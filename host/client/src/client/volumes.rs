@@ -26,18 +26,8 @@ impl Client {
         self.get(&format!("/v1/volumes/{}", segment(volume))).await
     }
 
-    /// From version 0.5 on, the cluster keeps the data for a while.
-    pub async fn remove_volume(&self, volume: &str) -> Result<Changed> {
-        self.send(
-            Method::DELETE,
-            &format!("/v1/volumes/{}", segment(volume)),
-            &(),
-        )
-        .await
-    }
-
-    /// Like [`Client::remove_volume`], and says what is kept.
-    pub async fn remove_volume_with(
+    /// The cluster keeps the data for a while, unless the request purges it.
+    pub async fn remove_volume(
         &self,
         volume: &str,
         request: &RemoveVolume,

@@ -20,14 +20,12 @@ use crate::worker::checkup::{ask, compare_clocks};
     responses((status = 200, body = Checkup), ApiError)
 )]
 pub async fn run(api: State) -> Result<Json<Checkup>, ApiError> {
-    let checks = api.checks.as_ref();
-    let checks = checks.ok_or_else(|| ApiError::unavailable("this node has no checks"))?;
     let state = api.cluster.get().map(|cluster| cluster.state());
     let state = state.unwrap_or_default();
 
     let others = state.nodes.values().filter(|node| node.id != api.own_id());
     let others = join_all(others.map(|node| of_other(&api, node)));
-    let (mut checkup, others) = tokio::join!(checks.run(), others);
+    let (mut checkup, others) = tokio::join!(api.checks.run(), others);
     checkup.findings.extend(others.into_iter().flatten());
     checkup.now_ms = api.clock.now();
     Ok(Json(checkup))

@@ -58,7 +58,7 @@ pub async fn version() -> Json<Version> {
 )]
 pub async fn info(api: State) -> Json<Info> {
     let local = api.peers.local();
-    let current = api.current.borrow().clone();
+    let current = api.addresses.borrow().clone();
     let metrics = api.monitoring.port.lock().clone().transpose();
     let mut info = Info {
         node_id: local.node(),

@@ -11,23 +11,26 @@ use minicloud_net::Switch;
 use minicloud_node_base::env::{Clock, Random};
 use minicloud_node_consensus::cluster::{Cluster, ClusterSlot};
 use minicloud_node_transport::peers::Peers;
+use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::debug;
 
-use super::Shared;
 use super::error::ApiError;
-use crate::addresses::Addresses;
+use super::{Page, RemoteApi, Shared};
+use crate::addresses::CurrentAddresses;
 use crate::api::usage::{self, LocalFacts, Query, QueryAnswer};
 use crate::manager::seal::SealKeys;
+use crate::worker::checkup::Checks;
 use crate::worker::console::Consoles;
 use crate::worker::executor::Executor;
 use crate::worker::images::Images;
 use crate::worker::logs::Logs;
+use crate::worker::monitor::MonitorService;
 use crate::worker::session::SessionHandle;
 use crate::worker::volumes::LocalVolumes;
 
 /// The parts of the node that the API uses.
-pub struct NodeApi {
+pub(crate) struct NodeApi {
     /// Empty on workers.
     pub cluster: ClusterSlot,
     pub clock: Arc<dyn Clock>,
@@ -45,11 +48,17 @@ pub struct NodeApi {
     pub session: SessionHandle,
     pub facts: LocalFacts,
     pub hostname: String,
-    pub addresses: Addresses,
+    pub addresses: watch::Receiver<CurrentAddresses>,
     /// The address at which the node answers DNS queries, or the reason why it does not. `Ok(None)`
     /// means that DNS is turned off.
     pub dns: Result<Option<SocketAddr>, String>,
     pub data_dir: PathBuf,
+    pub remote: Arc<RemoteApi>,
+    pub checks: Checks,
+    pub monitor: MonitorService,
+    /// The address of the port for metrics, unless it is turned off.
+    pub metrics: Option<SocketAddr>,
+    pub page: Page,
     /// Cancelled to stop the node.
     pub stop: CancellationToken,
 }

@@ -20,7 +20,7 @@ use tokio_util::sync::CancellationToken;
 use super::dashboard::Dashboard;
 use super::{NodeApi, Shared};
 use crate::manager::monitor::Monitor;
-use crate::worker::monitor::{MonitorService, Reporter};
+use crate::worker::monitor::Reporter;
 pub(super) use port::Port;
 
 /// What the handlers and the loops share.
@@ -35,7 +35,8 @@ pub(super) struct Monitoring {
 }
 
 impl Monitoring {
-    pub fn new(api: &NodeApi, service: MonitorService) -> Monitoring {
+    pub fn new(api: &NodeApi) -> Monitoring {
+        let service = &api.monitor;
         let monitor = Monitor {
             cluster: api.cluster.clone(),
             clock: api.clock.clone(),
@@ -48,7 +49,7 @@ impl Monitoring {
             webhook_problem: Mutex::default(),
         };
         Monitoring {
-            reporter: service.reporter,
+            reporter: service.reporter.clone(),
             monitor: Arc::new(monitor),
             port: Mutex::default(),
             forecasts: Arc::default(),

@@ -325,11 +325,12 @@ fn remote(
 
 fn address_inside(api: &Context, reference: &Reference) -> Option<std::net::SocketAddr> {
     let view = api.session.view().borrow().clone();
+    let addresses = api.addresses.borrow().addresses;
     route::inside(
         reference.registry.as_deref()?,
         &view,
-        api.current.borrow().addresses.ingress,
-        api.addresses.port_offset,
+        addresses.ingress,
+        addresses.port_offset,
     )
 }
 

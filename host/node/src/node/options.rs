@@ -9,6 +9,7 @@ use minicloud_core::state::Availability;
 use serde::{Deserialize, Serialize};
 
 use crate::addresses::{Addresses, MetricsListen};
+use crate::api::Page;
 use crate::worker::executor::Executor;
 use crate::worker::images::BundledImage;
 
@@ -57,6 +58,8 @@ pub struct NodeOptions {
     pub data_dir: PathBuf,
     pub executor: Arc<dyn Executor>,
     pub bundled: Vec<BundledImage>,
+    /// The files of the dashboard.
+    pub page: Page,
     /// Whether tasks may write more data to the disk of this file.
     pub has_space: fn(&File) -> bool,
 }

@@ -36,7 +36,7 @@ use super::upkeep::Upkeep;
 use super::volumes::{RunningCopies, on_view, serve_volumes, start_copies, watch_disk};
 use crate::addresses::CurrentAddresses;
 use crate::api::usage::{LocalFacts, QueryService};
-use crate::api::{Api, NodeApi, Page};
+use crate::api::{Api, NodeApi};
 use crate::manager::dispatcher::message::Process;
 use crate::node::member::Member;
 use crate::worker::agent::{Agent, AgentOptions, StartedJobs};
@@ -84,7 +84,6 @@ impl Parts {
         options: NodeOptions,
         entered: Entered,
         reopen: &Reopen,
-        page: Page,
         end: &CancellationToken,
     ) -> anyhow::Result<Parts> {
         let Entered {
@@ -214,18 +213,16 @@ impl Parts {
         let upkeep = Upkeep {
             reporter,
             preparer,
-            metrics: settings.metrics.address(&settings.addresses),
-            page,
             https: &https,
             member: &member,
             session: &session_handle,
             hostname: &settings.hostname,
             ingress: facts.ingress.clone(),
-            addresses: current,
+            addresses: current.clone(),
             dns_problem: dns.clone().err(),
             end,
         };
-        let (common, extras) = upkeep.start(common, &stop);
+        let (common, started) = upkeep.start(common, &stop);
         control.start(common, &stop).await?;
         wait_for_session(&session_handle).await;
         wait_for_cluster_version(&member).await;
@@ -245,12 +242,17 @@ impl Parts {
             session: session_handle.clone(),
             facts,
             hostname: settings.hostname,
-            addresses: settings.addresses,
+            addresses: current,
             dns,
             data_dir,
+            remote: started.remote,
+            checks: started.checks,
+            monitor: started.monitor,
+            metrics: settings.metrics.address(&settings.addresses),
+            page: options.page,
             stop: end.clone(),
         };
-        let api = Api::bind_with(api, extras)
+        let api = Api::bind(api)
             .await
             .context("cannot start the API")?
             .spawn(stop.serving.clone());

@@ -58,21 +58,10 @@ pub struct RestoreReport {
     pub waiting: Vec<String>,
 }
 
-/// Like [`restore_with_report`], but returns only the summary of the backup.
-pub async fn restore(
-    env: &Env,
-    dir: &DataDir,
-    source: Source,
-    options: RestoreOptions,
-) -> anyhow::Result<BackupSummary> {
-    let report = restore_with_report(env, dir, source, options).await?;
-    Ok(report.summary)
-}
-
 /// Writes the files of the new node. The data directory must not contain a node.
 ///
 /// After an error or an interruption, the caller can try again.
-pub async fn restore_with_report(
+pub async fn restore(
     env: &Env,
     dir: &DataDir,
     source: Source,
@@ -437,7 +426,7 @@ mod tests {
             keep_workers: true,
         };
         let source = Box::new(io::Cursor::new(backup.to_vec()));
-        restore(env, dir, source, options).await
+        Ok(restore(env, dir, source, options).await?.summary)
     }
 
     #[tokio::test]

@@ -1,5 +1,4 @@
 //! Starts the parts of a node for those who operate it: the API on the network, upgrades, checks and monitoring.
-use std::net::SocketAddr;
 use std::sync::Arc;
 
 use minicloud_node_network::https::Https;
@@ -13,7 +12,7 @@ use super::control::Stop;
 use super::member::Member;
 use super::user_port::UserPort;
 use crate::addresses::CurrentAddresses;
-use crate::api::{DashboardService, Extras, Page, RemoteApi};
+use crate::api::{DashboardService, RemoteApi};
 use crate::worker::agent::Preparer;
 use crate::worker::checkup::Checks;
 use crate::worker::monitor::{MonitorService, Reporter};
@@ -29,16 +28,21 @@ pub(super) struct Upkeep<'a> {
     pub dns_problem: Option<String>,
     pub reporter: Reporter,
     pub preparer: Arc<Preparer>,
-    pub metrics: Option<SocketAddr>,
-    pub page: Page,
     pub https: &'a Https,
     /// Cancelled to stop the node.
     pub end: &'a CancellationToken,
 }
 
+/// The parts that the API uses too.
+pub(super) struct Started {
+    pub remote: Arc<RemoteApi>,
+    pub checks: Checks,
+    pub monitor: MonitorService,
+}
+
 impl Upkeep<'_> {
-    /// Returns the services with those of this module, and what the API needs.
-    pub fn start(self, services: Services, stop: &Stop) -> (Services, Extras) {
+    /// Returns the services with those of this module.
+    pub fn start(self, services: Services, stop: &Stop) -> (Services, Started) {
         let (member, remote) = (self.member, Arc::new(RemoteApi::new()));
         let (problem, user_port) = watch::channel(None);
         let port = UserPort {
@@ -64,7 +68,7 @@ impl Upkeep<'_> {
             peers: member.peers.clone(),
             session: self.session.clone(),
             ingress: self.ingress,
-            addresses: self.addresses.clone(),
+            addresses: self.addresses,
             user_port,
             dns_problem: self.dns_problem,
         };
@@ -96,14 +100,13 @@ impl Upkeep<'_> {
             )
             .stream(StreamKind::Api, Allow::Members, remote.clone())
             .users(remote.clone());
-        let extras = Extras {
-            current: self.addresses,
-            remote,
-            checks: Some(checks),
-            monitor,
-            metrics: self.metrics,
-            page: self.page,
-        };
-        (services, extras)
+        (
+            services,
+            Started {
+                remote,
+                checks,
+                monitor,
+            },
+        )
     }
 }

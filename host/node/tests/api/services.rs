@@ -256,7 +256,12 @@ async fn a_volume_is_created_and_mounted_and_cannot_be_removed_while_in_use() {
         (volume.summary.node.as_deref(), volume.services),
         (Some("alpha"), vec!["db".to_owned()])
     );
-    let refused = message(world.client.remove_volume("data").await);
+    let refused = message(
+        world
+            .client
+            .remove_volume("data", &Default::default())
+            .await,
+    );
     assert!(
         refused.contains("is used by") && refused.contains("db"),
         "{refused}"
@@ -271,15 +276,28 @@ async fn a_volume_is_created_and_mounted_and_cannot_be_removed_while_in_use() {
     world.client.remove_service("db").await.unwrap();
     assert!(world.outcome("db").await.removed);
     assert_eq!(
-        world.client.remove_volume("data").await.unwrap().warnings,
+        world
+            .client
+            .remove_volume("data", &Default::default())
+            .await
+            .unwrap()
+            .warnings,
         Vec::<String>::new()
     );
-    assert!(message(world.client.remove_volume("data").await).contains("no such volume: data"));
+    assert!(
+        message(
+            world
+                .client
+                .remove_volume("data", &Default::default())
+                .await
+        )
+        .contains("no such volume: data")
+    );
     assert!(folder.join("row").exists(), "the data is kept");
 
     let mut purge = minicloud_client::types::RemoveVolume::default();
     purge.purge = true;
-    let purged = world.client.remove_volume_with("data", &purge).await;
+    let purged = world.client.remove_volume("data", &purge).await;
     assert_eq!(purged.unwrap().kept, None);
     assert!(!folder.exists(), "the data is removed");
 

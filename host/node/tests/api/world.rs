@@ -4,11 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures::FutureExt;
 use minicloud_client::image::ImageDefaults;
 use minicloud_client::types::{CreateNetwork, CreateService, Progress};
 use minicloud_client::{Client, ClientError};
 use minicloud_core::state::{Availability, Role};
-use minicloud_node::node::{Addresses, DnsListen, Node, NodeOptions, Start};
+use minicloud_node::node::{Addresses, DnsListen, Node, NodeOptions, Reopen, Start};
 use minicloud_node::worker::images::{BundledImage, digest_of};
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
@@ -72,16 +73,20 @@ impl TestNode {
                 size_bytes: ECHO.len() as u64,
                 component: Arc::new(|| ECHO.to_vec()),
             }],
+            page: &[],
             has_space: |_| true,
         };
 
-        let node = timeout(LIMIT, Node::start(options, start))
+        let node = timeout(LIMIT, Node::start(options, start, Reopen::default()))
             .await
             .expect("the node starts in time")
             .unwrap();
 
         let (end, ended) = oneshot::channel();
-        let running = tokio::spawn(node.run_until(async move { drop(ended.await) }));
+        let running = tokio::spawn(
+            node.run(Box::pin(async move { drop(ended.await) }))
+                .map(drop),
+        );
         let client = Client::connect_data_dir(directory.path()).await.unwrap();
         TestNode {
             client,

@@ -13,7 +13,7 @@ use minicloud_node::env::Env;
 use minicloud_node::manager::join::Joining;
 use minicloud_node::node::data_dir::DataDir;
 use minicloud_node::node::member::{self, Member};
-use minicloud_node::node::{Addresses, DnsListen, Node, NodeOptions, Start};
+use minicloud_node::node::{Addresses, DnsListen, Node, NodeOptions, Reopen, Start};
 use minicloud_node::transport::StreamKind;
 use minicloud_node::worker::images::{BundledImage, digest_of};
 use serde_json::json;
@@ -100,6 +100,7 @@ async fn start_manager(folder: &TempDir) -> Client {
         data_dir: data_dir.clone(),
         executor: Arc::new(executor::EchoExecutor),
         bundled: vec![image],
+        page: &[],
         has_space: |_| true,
     };
     let start = Start::CreateCluster {
@@ -115,8 +116,10 @@ async fn start_manager(folder: &TempDir) -> Client {
         hostname: Some("manager".into()),
     };
 
-    let node = Node::start(options, start).await.unwrap();
-    tokio::spawn(node.run_until(std::future::pending()));
+    let node = Node::start(options, start, Reopen::default())
+        .await
+        .unwrap();
+    tokio::spawn(node.run(Box::pin(std::future::pending())));
     Client::connect_data_dir(&data_dir).await.unwrap()
 }
 

@@ -7,9 +7,7 @@ use minicloud_client::types::{BackupSummary, BackupVolume};
 use minicloud_core::state::Role;
 use minicloud_node::node::Start as NodeStart;
 use minicloud_node::node::data_dir::DataDir;
-use minicloud_node::node::restore::{
-    ContinuousVolume, RestoreOptions, VolumeSource, restore_with_report,
-};
+use minicloud_node::node::restore::{ContinuousVolume, RestoreOptions, VolumeSource, restore};
 use minicloud_node_base::env::Env;
 
 use super::new_node::print_how_to_join;
@@ -45,7 +43,7 @@ impl Init {
 
         let existed = folder.is_dir();
         let restored = DataDir::lock(folder).map_err(Into::into).and_then(|dir| {
-            block_on(restore_with_report(&Env::real(), &dir, source, options))
+            block_on(restore(&Env::real(), &dir, source, options))
                 .with_context(|| format!("cannot restore the backup {place}"))
         });
         if restored.is_err() {

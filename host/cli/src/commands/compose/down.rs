@@ -202,7 +202,7 @@ impl Down {
     async fn remove_volume(&self, client: &Client, name: &str) -> anyhow::Result<()> {
         let mut request = RemoveVolume::default();
         request.purge = self.purge;
-        let removed = client.remove_volume_with(name, &request).await?;
+        let removed = client.remove_volume(name, &request).await?;
 
         eprintln!("Volume {name}  removed");
         warn(&removed.warnings);

@@ -6,7 +6,7 @@ use minicloud_client::image::ImageDefaults;
 use minicloud_client::types::ErrorKind;
 use minicloud_compose::{Loaded, Project, Service, Source};
 use minicloud_core::spec::{Digest, Image, ServiceSpec};
-use minicloud_service_spec::detached_spec_with;
+use minicloud_service_spec::detached_spec;
 use minicloud_service_spec::difference::Settings;
 
 use crate::format::render::difference;
@@ -45,7 +45,7 @@ pub async fn print(
         let request = declare::request(loaded, service, &resolved, &names);
         let networks = request.networks.clone();
         let name = resolved.name.unwrap_or(resolved.image);
-        let wanted = detached_spec_with(request, Image { name, digest }, defaults)
+        let wanted = detached_spec(request, Image { name, digest }, defaults)
             .map_err(|error| anyhow!("service {}: {}", service.key, error.error))?;
         print_service(client, wanted, &networks).await?;
     }

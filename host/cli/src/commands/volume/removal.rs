@@ -70,7 +70,7 @@ impl Purge {
     pub async fn remove(&self, client: &Client, name: &str) -> Result<(), ClientError> {
         let mut request = RemoveVolume::default();
         request.purge = self.purge;
-        let removed = client.remove_volume_with(name, &request).await?;
+        let removed = client.remove_volume(name, &request).await?;
 
         warn(&removed.warnings);
         if let Some(volume) = &removed.kept {
