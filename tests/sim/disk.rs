@@ -9,9 +9,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use minicloud_node::disk::FileError;
-use minicloud_node::disk::room::Room;
-use minicloud_node::env::{Disk, Writer};
+use minicloud_node_base::disk::FileError;
+use minicloud_node_base::disk::room::Room;
+use minicloud_node_base::env::{Disk, Writer};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use redb::{Builder, Database, DatabaseError, StorageBackend, StorageError};

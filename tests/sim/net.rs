@@ -16,8 +16,8 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use minicloud_core::id::NodeId;
 use minicloud_core::state::Role;
-use minicloud_node::transport::identity::Identity;
-use minicloud_node::transport::{
+use minicloud_node_transport::identity::Identity;
+use minicloud_node_transport::{
     BoxStream, Certified, CloseCode, Incoming, Link, LinkError, Transport,
 };
 use rand::rngs::StdRng;

@@ -1,5 +1,5 @@
 //! The events of a simulation, which are part of its log.
-use minicloud_node::consensus::cluster::Leadership;
+use minicloud_node_consensus::cluster::Leadership;
 use tokio::sync::watch;
 use tracing::info;
 

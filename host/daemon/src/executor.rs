@@ -18,10 +18,10 @@ use minicloud_engine::{
     GuestFile, GuestFileKind, RunSpec, Task,
 };
 use minicloud_net::TaskNet;
-use minicloud_node::open_files;
 use minicloud_node::worker::executor::{
     Executor, Launch, LogFn, RunBucket, RunFile, RunningTask, Streams, TaskError,
 };
+use minicloud_node_base::open_files;
 
 use minicloud_bundled::cache;
 use scratch::{Scratch, ScratchFolders};

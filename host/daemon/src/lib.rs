@@ -13,8 +13,6 @@ mod systemd;
 
 pub use executor::COMPILER_SUBCOMMAND;
 pub use log_file::{LOG_FILE, PREVIOUS_LOG_FILE};
-pub use minicloud_bundled::cache::{build_cache, is_own_cache};
-pub use minicloud_bundled::{migrator, run_componentize, static_server, write_wit_deps};
 pub use process::{DaemonRequest, SUBCOMMAND, background, foreground, spawn};
 pub use supervisor::{SUPERVISOR_SUBCOMMAND, supervise};
 pub use systemd::{

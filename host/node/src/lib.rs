@@ -10,8 +10,7 @@
 //! manager        what the leader does for the cluster
 //! ```
 //!
-//! The layers below them are packages of their own. This crate re-exports them as [`network`],
-//! [`consensus`], [`worker::oci`] and [`transport`].
+//! The layers below them are the packages `minicloud-node-*`.
 //!
 //! This crate does not depend on wasmtime: tasks run behind `worker::executor::Executor`, which the
 //! `minicloud` binary implements.
@@ -29,9 +28,3 @@ mod task_log;
 pub mod testing;
 
 use spawn::spawn;
-
-pub use minicloud_node_base::{disk, env, open_files};
-pub use minicloud_node_consensus as consensus;
-pub use minicloud_node_network as network;
-pub use minicloud_node_transport as transport;
-pub use minicloud_node_volumes::backup as buckets;

@@ -1,15 +1,11 @@
 //! The limits and timeouts of a node. Sizes are in bytes.
 //!
-//! Each `minicloud-node-*` package defines its own limits. This module re-exports the public ones.
+//! Each `minicloud-node-*` package defines its own limits.
 mod addresses;
 
 use std::time::Duration;
 
-pub use minicloud_node_base::limits::*;
-pub use minicloud_node_consensus::limits::*;
-pub use minicloud_node_network::limits::*;
-pub use minicloud_node_registry::limits::*;
-pub use minicloud_node_transport::limits::*;
+use minicloud_node_consensus::limits::COMMAND_BYTES_MAX;
 
 pub(crate) use addresses::*;
 

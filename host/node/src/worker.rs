@@ -14,5 +14,3 @@ pub mod program;
 pub mod public_addresses;
 pub mod session;
 pub mod volumes;
-
-pub use minicloud_node_registry as oci;

@@ -4,9 +4,9 @@ use std::fs;
 use std::path::Path;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
-use minicloud_node::consensus::raft::machine::Machine;
-use minicloud_node::env::Env;
 use minicloud_node::manager::seal::SealKeys;
+use minicloud_node_base::env::Env;
+use minicloud_node_consensus::raft::machine::Machine;
 use serde_json::json;
 
 use super::pebble::{Server, is_installed};

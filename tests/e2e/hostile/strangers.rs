@@ -12,7 +12,7 @@ use crate::support::{Cluster, wait_for};
 fn half_sent_requests_cannot_take_all_descriptors() {
     const LIMIT: usize = 768;
 
-    minicloud_node::open_files::raise_limit();
+    minicloud_node_base::open_files::raise_limit();
     let target = Target::with_descriptors(LIMIT);
     let attacker = SocketAddr::new(target.cluster.address(200), 0);
     let port = SocketAddr::new(target.node().ip, NEIGHBOUR_PORT);

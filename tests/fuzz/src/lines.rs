@@ -1,6 +1,6 @@
 //! Turns an input into frames. Mutations of text find more than mutations of MessagePack, because
 //! text contains no lengths that must fit.
-use minicloud_node::transport::frame;
+use minicloud_node_transport::frame;
 use serde_json::Value;
 
 /// Encodes each line of JSON as a frame. Other lines stay as they are.

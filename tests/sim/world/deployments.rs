@@ -14,9 +14,9 @@ use minicloud_core::id::{DeploymentId, ServiceId, TaskId};
 use minicloud_core::spec::{ServiceMode, ServiceSpec};
 use minicloud_core::state::ClusterState;
 use minicloud_core::task::Exit;
-use minicloud_node::consensus::cluster::ClusterSlot;
 use minicloud_node::manager::deployments::{DeploymentChores, drive_deployments};
 use minicloud_node::testing::{Behaviour, FakeExecutor};
+use minicloud_node_consensus::cluster::ClusterSlot;
 use rand::{Rng, RngExt};
 use tokio::time::sleep;
 

@@ -6,7 +6,7 @@ use minicloud_core::command::{Command, NodeChange};
 use minicloud_core::id::NodeId;
 use minicloud_core::state::Role;
 use minicloud_core::task::Exit;
-use minicloud_node::consensus::cluster::{Cluster, ProposeError};
+use minicloud_node_consensus::cluster::{Cluster, ProposeError};
 use rand::RngExt;
 use tokio::time::timeout;
 

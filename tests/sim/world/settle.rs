@@ -7,8 +7,8 @@ use minicloud_core::id::{NodeId, TaskId};
 use minicloud_core::spec::ServiceMode;
 use minicloud_core::state::{ClusterState, NodeStatus, Role};
 use minicloud_core::view;
-use minicloud_node::consensus::cluster::{Cluster, ProposeError};
 use minicloud_node::worker::session::SessionStatus;
+use minicloud_node_consensus::cluster::{Cluster, ProposeError};
 use tokio::time::{sleep, timeout};
 
 use super::super::machine::Machine;

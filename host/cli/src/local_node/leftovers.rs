@@ -3,9 +3,10 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail};
+use minicloud_bundled::cache::is_own_cache;
 use minicloud_client::socket::SOCKET_NAME;
 use minicloud_daemon::{
-    LOG_FILE, PREVIOUS_LOG_FILE, SERVICE_ERROR, SERVICE_MARKER, SERVICE_REQUEST, is_own_cache,
+    LOG_FILE, PREVIOUS_LOG_FILE, SERVICE_ERROR, SERVICE_MARKER, SERVICE_REQUEST,
 };
 use minicloud_node::node::data_dir::{self as layout, DataDir, NODE, VOLUMES};
 use minicloud_node_base::disk::remove_tree;

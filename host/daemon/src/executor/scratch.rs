@@ -10,8 +10,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
 use minicloud_core::id::TaskId;
 use minicloud_core::view::{AssignedTask, NodeView};
-use minicloud_node::disk::remove_tree;
 use minicloud_node::node::data_dir::{TASK_FILES, TASK_TMP};
+use minicloud_node_base::disk::remove_tree;
 use tokio::runtime::Handle;
 use tokio::sync::OnceCell;
 use tracing::warn;

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use axum::http::HeaderMap;
 use axum::response::Response;
 use bytes::Bytes;
+use minicloud_backup::archive::FORMAT_VERSION;
 use minicloud_client::types::{
     BackupNode, BackupSummary, BackupVolume, CreateBackup, ErrorKind, Omission,
 };
@@ -305,7 +306,7 @@ fn summary(
         address: node.address,
     });
     Ok(BackupSummary {
-        format: backup::FORMAT_VERSION,
+        format: FORMAT_VERSION,
         version: env!("CARGO_PKG_VERSION").to_owned(),
         cluster_id: cluster.settings.id,
         created_at_ms: api.clock.now(),

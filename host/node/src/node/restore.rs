@@ -11,6 +11,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 use anyhow::{Context, bail};
+use minicloud_backup::archive::{self, Part, PartReader, Source, Unpacker};
 use minicloud_client::types::BackupSummary;
 use minicloud_core::command::{Command, RestoredCluster};
 use minicloud_core::id::{Index, NodeId, VolumeId};
@@ -28,7 +29,6 @@ use super::enter::machine_hostname;
 use super::member;
 use super::settings::Settings;
 use crate::addresses::{Addresses, DnsListen};
-use crate::backup::{self, Part, PartReader, Source, Unpacker};
 use crate::manager::seal::SealKey;
 use buckets::Buckets;
 pub use buckets::{ContinuousVolume, VolumeSource};
@@ -111,7 +111,7 @@ impl Unpacked {
         let mut node_folder = Unpacker::new(dir)?;
         let mut volumes_folder = Unpacker::new(&volumes)?;
 
-        let summary = backup::read(source, |summary, part, content| match part {
+        let summary = archive::read(source, |summary, part, content| match part {
             Part::State => {
                 unpacked.read_state(summary, content)?;
                 unpacked.choose_volumes(summary, keep_workers);
@@ -384,7 +384,7 @@ mod tests {
         }
 
         let summary = BackupSummary {
-            format: backup::FORMAT_VERSION,
+            format: archive::FORMAT_VERSION,
             version: "0.3.0".to_owned(),
             cluster_id,
             created_at_ms: env.now(),
@@ -407,7 +407,7 @@ mod tests {
             volumes,
         };
         let mut written = Vec::new();
-        backup::write(contents, &mut written).unwrap();
+        crate::backup::write(contents, &mut written).unwrap();
         written
     }
 

@@ -1,7 +1,7 @@
 //! Walks the endpoints for two deployers whose stacks can have the same names: `shop` and `shop_api`.
 use std::sync::Arc;
 
-use minicloud_node::transport::Link;
+use minicloud_node_transport::Link;
 use serde_json::{Value, json};
 
 use crate::roles::{DEPLOYER, FOREIGN, VALUE, closed_address, connect, log_in_as, request, send};

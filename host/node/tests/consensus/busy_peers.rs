@@ -4,13 +4,14 @@ use std::sync::Arc;
 
 use minicloud_core::id::NodeId;
 use minicloud_core::state::Role;
-use minicloud_node::consensus::bootstrap::{self, FIRST_NODE};
-use minicloud_node::env::Env;
 use minicloud_node::node::member;
-use minicloud_node::transport::hello::{self, Local};
-use minicloud_node::transport::peers::Peers;
-use minicloud_node::transport::quic::{Quic, ResetKey};
-use minicloud_node::transport::{Link, StreamKind, Transport};
+use minicloud_node_base::env::Env;
+use minicloud_node_consensus::bootstrap;
+use minicloud_node_consensus::bootstrap::FIRST_NODE;
+use minicloud_node_transport::hello::Local;
+use minicloud_node_transport::peers::Peers;
+use minicloud_node_transport::quic::{Quic, ResetKey};
+use minicloud_node_transport::{Link, StreamKind, Transport, hello};
 use tokio::task::yield_now;
 use tokio::time::timeout;
 

@@ -3,10 +3,10 @@ use minicloud_core::certificate::Source;
 use minicloud_core::command::Command;
 use minicloud_core::spec::HttpsChange;
 use minicloud_core::state::Role;
-use minicloud_node::env::Env;
 use minicloud_node::manager::certificates::CertificateStore;
 use minicloud_node::manager::certificates::delivery::{Answer, Request};
-use minicloud_node::transport::{StreamKind, frame};
+use minicloud_node_base::env::Env;
+use minicloud_node_transport::{StreamKind, frame};
 
 use crate::harness::{Folders, Node};
 

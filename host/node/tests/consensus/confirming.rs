@@ -1,6 +1,6 @@
 //! A change confirms the read on which it is based, but only in the term of that read, and only with a majority.
 use minicloud_core::state::Role;
-use minicloud_node::consensus::cluster::Unconfirmed;
+use minicloud_node_consensus::cluster::Unconfirmed;
 
 use crate::harness::{Folders, Node, create_volume, has_volume, wait_for};
 

@@ -8,9 +8,9 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 use minicloud_core::state::ClusterState;
-use minicloud_node::consensus::raft::log::LogStore;
-use minicloud_node::consensus::raft::machine::Machine;
-use minicloud_node::env::Env;
+use minicloud_node_base::env::Env;
+use minicloud_node_consensus::raft::log::LogStore;
+use minicloud_node_consensus::raft::machine::Machine;
 use tokio::task::JoinSet;
 
 use crate::harness::{Folders, Node, create_volume, has_volume};

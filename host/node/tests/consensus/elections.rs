@@ -5,17 +5,18 @@ use std::time::Duration;
 
 use minicloud_core::id::Index;
 use minicloud_core::state::Role;
-use minicloud_node::consensus::bootstrap::{self, FIRST_NODE};
-use minicloud_node::consensus::cluster::Cluster;
-use minicloud_node::consensus::raft::Tuning;
-use minicloud_node::consensus::raft::log::LogStore;
-use minicloud_node::consensus::raft::promise::Promise;
-use minicloud_node::env::Env;
 use minicloud_node::node::member;
-use minicloud_node::transport::hello::Local;
-use minicloud_node::transport::identity::Identity;
-use minicloud_node::transport::peers::Peers;
-use minicloud_node::transport::quic::{Quic, ResetKey};
+use minicloud_node_base::env::Env;
+use minicloud_node_consensus::bootstrap;
+use minicloud_node_consensus::bootstrap::FIRST_NODE;
+use minicloud_node_consensus::cluster::Cluster;
+use minicloud_node_consensus::raft::Tuning;
+use minicloud_node_consensus::raft::log::LogStore;
+use minicloud_node_consensus::raft::promise::Promise;
+use minicloud_node_transport::hello::Local;
+use minicloud_node_transport::identity::Identity;
+use minicloud_node_transport::peers::Peers;
+use minicloud_node_transport::quic::{Quic, ResetKey};
 use tokio::time::sleep;
 
 use crate::harness::{Folders, cluster_options, loopback, wait_for};

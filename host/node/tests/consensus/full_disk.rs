@@ -6,9 +6,9 @@ use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 
 use minicloud_core::state::Role;
-use minicloud_node::disk::FileError;
-use minicloud_node::disk::room::Room;
-use minicloud_node::env::{Disk, Env, Writer};
+use minicloud_node_base::disk::FileError;
+use minicloud_node_base::disk::room::Room;
+use minicloud_node_base::env::{Disk, Env, Writer};
 use redb::{Builder, Database, DatabaseError};
 
 use crate::harness::{Folders, Node, create_volume, has_volume, leader, wait_for};

@@ -3,7 +3,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use minicloud_core::state::{NodeStatus, Role};
-use minicloud_node::consensus::cluster::{Cluster, ProposeError};
+use minicloud_node_consensus::cluster::{Cluster, ProposeError};
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 

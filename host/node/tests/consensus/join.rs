@@ -6,17 +6,18 @@ use std::time::Duration;
 use minicloud_core::command::Command;
 use minicloud_core::id::{ClusterId, Index, NodeId};
 use minicloud_core::state::{Availability, Role};
-use minicloud_node::consensus::token::Secret;
-use minicloud_node::env::Env;
-use minicloud_node::limits::{
-    HANDSHAKES_MAX, HANDSHAKES_VALIDATED_MAX, JOIN_CONNECTIONS_MAX, RAFT_STREAMS_PER_PEER_MAX,
-};
 use minicloud_node::node::member::{self, MemberError};
-use minicloud_node::transport::hello::Local;
-use minicloud_node::transport::identity::{Authority, Identity, NodeKey, Subject};
-use minicloud_node::transport::peers::Peers;
-use minicloud_node::transport::quic::{JoinConnection, Quic, ResetKey, connect_joining_node};
-use minicloud_node::transport::{CloseCode, LinkError, StreamKind, Transport};
+use minicloud_node_base::env::Env;
+use minicloud_node_consensus::limits::RAFT_STREAMS_PER_PEER_MAX;
+use minicloud_node_consensus::token::Secret;
+use minicloud_node_transport::hello::Local;
+use minicloud_node_transport::identity::{Authority, Identity, NodeKey, Subject};
+use minicloud_node_transport::limits::{
+    HANDSHAKES_MAX, HANDSHAKES_VALIDATED_MAX, JOIN_CONNECTIONS_MAX,
+};
+use minicloud_node_transport::peers::Peers;
+use minicloud_node_transport::quic::{JoinConnection, Quic, ResetKey, connect_joining_node};
+use minicloud_node_transport::{CloseCode, LinkError, StreamKind, Transport};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;
 

@@ -1,12 +1,12 @@
 //! Tests what a link between two members costs, and how many streams it carries.
 use minicloud_core::state::Role;
 use minicloud_heap::{Account, CountingAllocator};
-use minicloud_node::consensus::bootstrap;
-use minicloud_node::env::Env;
-use minicloud_node::limits::STREAMS_PER_LINK_MAX;
 use minicloud_node::node::member;
-use minicloud_node::transport::quic::{Quic, ResetKey};
-use minicloud_node::transport::{Link, Transport};
+use minicloud_node_base::env::Env;
+use minicloud_node_consensus::bootstrap;
+use minicloud_node_transport::limits::STREAMS_PER_LINK_MAX;
+use minicloud_node_transport::quic::{Quic, ResetKey};
+use minicloud_node_transport::{Link, Transport};
 use tokio::io::AsyncWriteExt;
 use tokio::time::timeout;
 

@@ -9,12 +9,11 @@ use minicloud_core::id::{FileId, NodeId, ServiceId, TaskId};
 use minicloud_core::spec::*;
 use minicloud_core::state::{Role, Slot};
 use minicloud_core::task::TaskState;
-use minicloud_node::consensus::cluster::ProposeError;
-use minicloud_node::env::Env;
 use minicloud_node::manager::files::{Denied, FileHandler, FileRequest};
 use minicloud_node::manager::seal::get_or_fetch_key;
-use minicloud_node::transport::StreamKind;
-use minicloud_node::transport::frame;
+use minicloud_node_base::env::Env;
+use minicloud_node_consensus::cluster::ProposeError;
+use minicloud_node_transport::{StreamKind, frame};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use crate::harness::{Folders, Node, wait_for};

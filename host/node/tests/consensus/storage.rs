@@ -1,8 +1,8 @@
 //! Runs openraft's own test suite on the log and the state machine.
-use minicloud_node::consensus::raft::TypeConfig;
-use minicloud_node::consensus::raft::log::LogStore;
-use minicloud_node::consensus::raft::machine::Machine;
-use minicloud_node::env::Env;
+use minicloud_node_base::env::Env;
+use minicloud_node_consensus::raft::TypeConfig;
+use minicloud_node_consensus::raft::log::LogStore;
+use minicloud_node_consensus::raft::machine::Machine;
 use openraft::StorageError;
 use openraft::testing::log::{StoreBuilder, Suite};
 use tempfile::TempDir;

@@ -10,17 +10,17 @@ use minicloud_core::id::{ClusterId, NetworkId, NodeId, ServiceId, TaskId};
 use minicloud_core::spec::{Digest, Image, ServiceMode, ServiceSpec, TaskTemplate, UpdateConfig};
 use minicloud_core::state::{Availability, ClusterState, NodeDescription, NodeStatus, Role, Task};
 use minicloud_net::{NoUplink, Switch};
-use minicloud_node::env::{Clock, Random};
 use minicloud_node::manager::dispatcher::{Dispatcher, DispatcherOptions};
 use minicloud_node::manager::leader::{Leader, LeaderOptions};
 use minicloud_node::manager::liveness::LivenessHandle;
 use minicloud_node::testing::{
     FakeCluster, FakeExecutor, FakeFiles, FakeImages, FakeStreams, NoLogs, TestClock, TestRandom,
 };
-use minicloud_node::transport::Peer;
 use minicloud_node::worker::agent::{Agent, AgentOptions, StartedJobs};
 use minicloud_node::worker::session::{Manager, Session, SessionHandle, SessionOptions};
 use minicloud_node::worker::volumes::LocalVolumes;
+use minicloud_node_base::env::{Clock, Random};
+use minicloud_node_transport::Peer;
 use tempfile::TempDir;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;

@@ -6,9 +6,9 @@ use std::fs;
 use std::path::Path;
 
 use minicloud_core::state::ClusterState;
-use minicloud_node::consensus::raft::log::LogStore;
-use minicloud_node::consensus::raft::machine::Machine;
-use minicloud_node::env::Env;
+use minicloud_node_base::env::Env;
+use minicloud_node_consensus::raft::log::LogStore;
+use minicloud_node_consensus::raft::machine::Machine;
 use openraft::RaftLogReader;
 use openraft::storage::RaftStateMachine;
 

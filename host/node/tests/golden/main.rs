@@ -17,21 +17,23 @@ use std::collections::BTreeSet;
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
+use minicloud_backup::archive::Part;
 use minicloud_core::command::{Change, Command};
 use minicloud_core::id::{Index, NodeId};
 use minicloud_core::spec::VolumeSpec;
 use minicloud_core::state::{Availability, ClusterState, Role, Row};
 use minicloud_core::version::ClusterVersion;
-use minicloud_node::backup::{self, Contents, Part};
-use minicloud_node::consensus::bootstrap::ClusterOptions;
-use minicloud_node::consensus::raft::log::{self, LogStore};
-use minicloud_node::consensus::raft::machine::{self, Machine, SnapshotState};
-use minicloud_node::consensus::raft::{Entry, LogId, SnapshotMeta, StoredMembership, Vote};
-use minicloud_node::consensus::token::{Secret, Token};
-use minicloud_node::env::Env;
+use minicloud_node::backup::{self, Contents};
 use minicloud_node::node::data_dir::{DataDir, DataDirError};
 use minicloud_node::node::member::{self, Member};
-use minicloud_node::transport::frame;
+use minicloud_node_base::env::Env;
+use minicloud_node_consensus::bootstrap::ClusterOptions;
+use minicloud_node_consensus::raft::log;
+use minicloud_node_consensus::raft::log::LogStore;
+use minicloud_node_consensus::raft::machine::{Machine, SnapshotState};
+use minicloud_node_consensus::raft::{Entry, LogId, SnapshotMeta, StoredMembership, Vote, machine};
+use minicloud_node_consensus::token::{Secret, Token};
+use minicloud_node_transport::frame;
 use openraft::EntryPayload;
 use openraft::RaftLogReader;
 use openraft::storage::{RaftLogStorage, RaftStateMachine};
@@ -273,7 +275,7 @@ fn read_backup(version: &Version, written: Contents) {
     let file = std::fs::File::open(version.folder.join(v0_3::BACKUP)).unwrap();
 
     let (mut rows, mut key) = (Vec::new(), Vec::new());
-    let summary = backup::read(Box::new(file), |_, part, content| {
+    let summary = minicloud_backup::archive::read(Box::new(file), |_, part, content| {
         match part {
             Part::State => content.read_to_end(&mut rows)?,
             Part::SealKey => content.read_to_end(&mut key)?,

@@ -25,10 +25,10 @@ use minicloud_core::state::{
 use minicloud_core::task::{TaskState, TaskStatus};
 use minicloud_core::time::Timestamp;
 use minicloud_core::version::ClusterVersion;
-use minicloud_node::consensus::raft::promise::Promise;
-use minicloud_node::consensus::raft::{Entry, LogId, Member, Membership, Proposal};
-use minicloud_node::consensus::token::Secret;
 use minicloud_node::node::data_dir::NodeFile;
+use minicloud_node_consensus::raft::promise::Promise;
+use minicloud_node_consensus::raft::{Entry, LogId, Member, Membership, Proposal};
+use minicloud_node_consensus::token::Secret;
 use openraft::EntryPayload;
 use openraft::entry::RaftEntry;
 use openraft::impls::leader_id_std::LeaderId;

@@ -7,6 +7,7 @@ mod https;
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use minicloud_backup::archive::FORMAT_VERSION;
 use minicloud_client::types::{BackupNode, BackupSummary, BackupVolume};
 use minicloud_core::command::{Change, Command, RestoredCluster};
 use minicloud_core::id::{ClusterId, FileId, Index, ServiceId, TaskId, VolumeId};
@@ -14,7 +15,7 @@ use minicloud_core::spec::{Bucket, Digest, Egress, EgressChange, FileReference};
 use minicloud_core::state::{Availability, ClusterState, ProvenVersion, Role, Row, SharedTemplate};
 use minicloud_core::time::Timestamp;
 use minicloud_core::version::ClusterVersion;
-use minicloud_node::backup::{Contents, FORMAT_VERSION};
+use minicloud_node::backup::Contents;
 use minicloud_node::manager::seal::SealKey;
 
 use crate::{v0_1, v0_2};

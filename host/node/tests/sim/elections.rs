@@ -3,7 +3,7 @@ use std::time::Duration;
 
 use minicloud_core::command::Command;
 use minicloud_core::state::{Availability, Role};
-use minicloud_node::consensus::raft::Tuning;
+use minicloud_node_consensus::raft::Tuning;
 use tokio::time::{Instant, advance, sleep};
 
 use crate::chosen_faults::{leader, leads, wait_until};

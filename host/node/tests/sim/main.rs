@@ -22,7 +22,7 @@ use minicloud_core::command::{Applied, Command};
 use minicloud_core::id::VolumeId;
 use minicloud_core::spec::VolumeSpec;
 use minicloud_core::state::ClusterState;
-use minicloud_node::consensus::cluster::{Cluster, ProposeError};
+use minicloud_node_consensus::cluster::{Cluster, ProposeError};
 use rand::rngs::StdRng;
 use rand::{Rng, RngExt, SeedableRng};
 use sim::history::History;
@@ -158,7 +158,7 @@ fn elements(state: &ClusterState) -> BTreeSet<u64> {
 
 /// Runs a simulation on virtual time.
 fn simulate_with<T>(simulation: impl AsyncFnOnce() -> T) -> T {
-    minicloud_node::env::block_this_thread();
+    minicloud_node_base::env::block_this_thread();
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_time()
         .start_paused(true)

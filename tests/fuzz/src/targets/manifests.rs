@@ -2,7 +2,7 @@
 //!
 //! The first line of the input is the path of the request, and also the value of its headers.
 use minicloud_client::image::Reference;
-use minicloud_node::worker::oci::read_manifest;
+use minicloud_node_registry::read_manifest;
 use registry::digest::Digest;
 use registry::manifest::Manifest;
 use registry::{page, range, route};

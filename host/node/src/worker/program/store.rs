@@ -9,6 +9,7 @@ use std::time::Duration;
 use minicloud_core::spec::Digest;
 use minicloud_core::upgrade::is_newer;
 use minicloud_node_base::disk;
+use minicloud_node_base::limits::PROGRAM_BYTES_MAX;
 use minicloud_node_base::program_bundle;
 use minicloud_node_registry::Hasher;
 use rustix::fs::StatVfsMountFlags;
@@ -17,7 +18,7 @@ use tokio::time::{sleep, timeout};
 use tracing::info;
 
 use super::{BUNDLE, FAILURE, INSTALLED, KEPT, Program, Programs, TRIAL, VERSION, is_own};
-use crate::limits::{PROGRAM_BYTES_MAX, PROGRAM_STALL_TIMEOUT, PROGRAM_VERSION_TIMEOUT};
+use crate::limits::{PROGRAM_STALL_TIMEOUT, PROGRAM_VERSION_TIMEOUT};
 
 const PARTIAL: &str = "minicloud.partial";
 const PIECE_BYTES: usize = 256 << 10;

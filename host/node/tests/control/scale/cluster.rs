@@ -10,15 +10,15 @@ use minicloud_core::spec::{NetworkAttachment, NetworkSpec, ServiceSpec};
 use minicloud_core::state::{Availability, ClusterState, NodeDescription, Role};
 use minicloud_core::version::ClusterVersion;
 use minicloud_core::view;
-use minicloud_node::env::{Clock, Random};
 use minicloud_node::manager::dispatcher::{Dispatcher, DispatcherOptions};
 use minicloud_node::manager::leader::{Leader, LeaderOptions};
 use minicloud_node::manager::liveness::LivenessHandle;
 use minicloud_node::testing::{FakeCluster, FakeStreams, TestClock, TestRandom};
-use minicloud_node::transport::Peer;
 use minicloud_node::worker::session::{
     Manager, Session, SessionHandle, SessionOptions, SessionStatus,
 };
+use minicloud_node_base::env::{Clock, Random};
+use minicloud_node_transport::Peer;
 use tempfile::TempDir;
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;

@@ -5,9 +5,9 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use minicloud_node::transport::router::StreamService;
-use minicloud_node::transport::{BoxStream, Peer};
 use minicloud_node::worker::session::serve_within;
+use minicloud_node_transport::router::StreamService;
+use minicloud_node_transport::{BoxStream, Peer};
 use rustix::time::{ClockId, clock_gettime};
 use serde::Serialize;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
