@@ -24,10 +24,6 @@ pub trait Recorder: fmt::Debug + Send + Sync {
     /// Fails if the change must not happen.
     fn begin(&self, need: Need) -> io::Result<Box<dyn Recording + '_>>;
 
-    /// Declares that the task will not report its changes, so that the volume gets no further copies
-    /// while it runs. Returns `false` if it has some already.
-    fn decline(&self) -> bool;
-
     /// Asks the other copies to make all changes so far durable. Returns `None` if there are none.
     fn sync(&self) -> Option<Waiting>;
 

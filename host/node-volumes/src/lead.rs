@@ -80,8 +80,6 @@ struct State {
     followers: BTreeMap<NodeId, FollowerStatus>,
     /// The number of tasks that have the volume.
     users: usize,
-    /// Whether one of them does not report its changes.
-    has_silent_user: bool,
     /// Whether the leases of earlier leaders are over.
     has_started: bool,
     missed: Missed,
@@ -137,7 +135,6 @@ impl Lead {
                 leases: BTreeMap::new(),
                 followers: BTreeMap::new(),
                 users: 0,
-                has_silent_user: false,
                 has_started: false,
                 missed: Missed::default(),
                 step: None,
@@ -316,7 +313,6 @@ impl Lead {
         self.request_sync();
         self.update_state(|state| {
             state.users -= 1;
-            state.has_silent_user &= state.users > 0;
         });
     }
 }

@@ -108,10 +108,6 @@ impl Recorder for Hold {
         Ok(Box::new(Change::Recorded(&self.lead, changes)))
     }
 
-    fn decline(&self) -> bool {
-        self.lead.forbid_recording()
-    }
-
     fn sync(&self) -> Option<Waiting> {
         let (position, lead) = (self.lead.request_sync()?, Arc::clone(&self.lead));
         Some(Box::pin(async move { lead.synced(position).await }))

@@ -40,10 +40,6 @@ impl Recorder for Volume {
         unreachable!("the task changes no file")
     }
 
-    fn decline(&self) -> bool {
-        true
-    }
-
     fn sync(&self) -> Option<Waiting> {
         None
     }

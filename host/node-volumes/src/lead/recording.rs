@@ -6,13 +6,6 @@ use super::{Folder, Lead, State};
 use crate::tree::Size;
 
 impl Lead {
-    /// Returns `false` if changes are being recorded.
-    pub fn forbid_recording(&self) -> bool {
-        let mut state = self.state.lock();
-        state.has_silent_user = !state.queue.is_used;
-        state.has_silent_user
-    }
-
     pub fn is_recording(&self) -> bool {
         self.state.lock().queue.is_used
     }
@@ -33,14 +26,9 @@ impl Lead {
 
         let (tree, inodes) = self.disk.scan()?;
         self.update_state(|state| {
-            if state.has_silent_user {
-                let reason = "the executor of its task does not support that";
-                return Err(io::Error::new(io::ErrorKind::Unsupported, reason));
-            }
             state.protocol.skip();
             state.queue = Queue::new(state.protocol.end(), Vec::new());
-            Ok(())
-        })?;
+        });
         Ok(changes.insert(Folder::new(tree, inodes)))
     }
 

@@ -137,11 +137,6 @@ impl Executor for FakeExecutor {
         net: TaskNet,
         _streams: Streams,
     ) -> Result<Arc<dyn RunningTask>, TaskError> {
-        if !run.recorders.values().all(|volume| volume.decline()) {
-            return Err(TaskError::new(
-                "this executor does not support volumes with copies",
-            ));
-        }
         let net = net.with_settings(&run.assigned.template.settings);
 
         let behaviour = self

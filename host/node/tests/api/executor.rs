@@ -46,11 +46,6 @@ impl Executor for EchoExecutor {
         net: TaskNet,
         Streams { log, .. }: Streams,
     ) -> Result<Arc<dyn RunningTask>, TaskError> {
-        if !run.recorders.values().all(|volume| volume.decline()) {
-            return Err(TaskError::new(
-                "this executor does not support volumes with copies",
-            ));
-        }
         let net = net.with_settings(&run.assigned.template.settings);
 
         let listener = net

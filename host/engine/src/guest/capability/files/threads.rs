@@ -285,10 +285,6 @@ mod tests {
             unreachable!()
         }
 
-        fn decline(&self) -> bool {
-            unreachable!()
-        }
-
         fn sync(&self) -> Option<Waiting> {
             unreachable!()
         }
