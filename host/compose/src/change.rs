@@ -4,48 +4,28 @@ use minicloud_core::spec::{
 };
 
 use crate::health::{Health, Probe};
-use crate::load::Loaded;
-use crate::model::VolumeKind;
-use crate::project::{Service, Update, VolumeMount};
+use crate::project::{Service, Update};
 
 /// The label of a service that follows a Dockerfile. Its value is the name of that file.
 pub const DOCKERFILE_LABEL: &str = "minicloud.dockerfile";
 
 impl Service {
-    /// Returns the number of copies that the declaration of a mounted volume sets in `loaded`.
-    pub fn copies(&self, mount: &VolumeMount, loaded: &Loaded) -> Option<u32> {
-        let mut written = loaded.compose.services.get(&self.key)?.value.volumes.iter();
-        let written = written.find(|model| model.value.target.as_ref() == Some(&mount.target))?;
-        let declared = loaded
-            .compose
-            .volumes
-            .get(written.value.source.as_deref()?)?;
-
-        let is_volume = matches!(written.value.kind, VolumeKind::Volume);
-        declared.value.minicloud.copies.filter(|_| is_volume)
-    }
-
-    /// Returns how the service differs from the defaults. It was translated from `loaded`, which has
-    /// the settings that this released type has no field for.
-    pub fn change(&self, loaded: &Loaded) -> ServiceChange {
-        let mut change = ServiceChange::default();
-        if let Some(model) = loaded.compose.services.get(&self.key) {
-            (change.settings, _) = model.value.settings();
+    /// Returns how the service differs from the defaults.
+    pub fn change(&self) -> ServiceChange {
+        let mut change = ServiceChange {
+            settings: self.settings.clone(),
+            ..ServiceChange::default()
+        };
+        for mount in &self.mounts {
+            let subpath = mount.subpath.clone().map(|it| (mount.target.clone(), it));
+            change.settings.subpaths_add.extend(subpath);
         }
-
-        let keys = loaded.program_keys(&self.key).unwrap_or_default();
-        if keys.external.is_none() {
-            let follows = self.labels.contains_key(DOCKERFILE_LABEL) && !self.mounts.is_empty();
-            let subpaths = self
-                .mounts
-                .iter()
-                .filter_map(|it| Some((it.target.clone(), it.subpath.clone()?)));
-            change.settings.subpaths_add = subpaths.collect();
-            change.settings.keeps_files = self.keeps_files.then_some(true);
-            change.settings.entrypoint = keys.entrypoint.map(|words| words.value);
-            change.settings.workdir = keys.working_dir.map(|folder| folder.value);
-            change.settings.share_volumes = keys.share_volumes.unwrap_or(follows).then_some(true);
-        }
+        let follows = self.labels.contains_key(DOCKERFILE_LABEL) && !self.mounts.is_empty();
+        change.settings.share_volumes = self
+            .settings
+            .share_volumes
+            .unwrap_or(follows)
+            .then_some(true);
 
         // 0 means that the file has no value.
         let bytes = |value: u64| (value > 0).then_some(value);
@@ -62,10 +42,7 @@ impl Service {
         change.replicas_max_per_node = self.max_per_node;
         change.stop_grace_ms = self.stop_grace_ms;
         change.health = self.health.as_ref().map(health).unwrap_or_default();
-        // The image can have a check, which `disable` turns off.
-        let model = loaded.compose.services.get(&self.key);
-        change.health.off =
-            self.health.is_none() && model.is_some_and(|it| it.value.has_own_health());
+        change.health.off = self.health.is_none() && self.has_own_health;
         change.egress = self.egress.clone();
         change.restart = RestartChange {
             condition: Some(self.restart.condition),

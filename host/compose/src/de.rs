@@ -15,10 +15,10 @@ use serde::de::{
     Unexpected, Visitor,
 };
 
+use crate::keys;
 use crate::place::{Error, Result};
 use crate::suggest::{hint, hint_or_list};
 use crate::tree::{Entry, Kind, Node, Scalar, quoted};
-use crate::{keys, programs};
 pub use at::At;
 use at::{AT, AtAccess};
 pub use refused::{Refused, RefusedKey};
@@ -278,14 +278,11 @@ impl<'a> Entries<'a> {
                 return Ok(Some(entry));
             }
 
-            if key.starts_with("x-") || programs::KEYS.contains(&(name, key)) {
+            if key.starts_with("x-") {
                 continue;
             }
             let Some(listed) = keys::of(name).find(|it| it.written == key) else {
-                let later = programs::KEYS.iter().filter(|it| it.0 == name);
-                let known = (fields.iter().copied())
-                    .chain(later.map(|it| it.1))
-                    .chain(keys::of(name).map(|it| it.written));
+                let known = (fields.iter().copied()).chain(keys::of(name).map(|it| it.written));
                 let hint = hint(key, known);
                 return Err(Error::at(
                     &entry.key_at,

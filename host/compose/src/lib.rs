@@ -30,10 +30,10 @@ mod words;
 
 mod change;
 mod health;
+mod image_health;
 mod load;
 pub mod model;
 mod order;
-mod programs;
 mod project;
 #[cfg(test)]
 mod reference;
@@ -46,6 +46,7 @@ pub use dotenv::parse as parse_env_file;
 pub use emit::yaml;
 pub use files::{Discovery, Files, discover};
 pub use health::{Health, Probe};
+pub use image_health::health_of_image;
 pub use json::json;
 pub use keys::KEYS;
 pub use limits::FILE_BYTES_MAX;
@@ -53,7 +54,6 @@ pub use load::private::{PrivatePath, PrivateRole, private_paths_of_file};
 pub use load::{Loaded, Request, files_from_variable, load};
 pub use order::start_order;
 pub use place::{Error, Place, Result, Warning};
-pub use programs::{ProgramKeys, health_of_image};
 pub use project::{
     Build, Condition, Content, Dependency, FileMount, Flavour, Mode, MountSource, NetworkRef,
     Project, ProjectFile, ProjectNetwork, ProjectVolume, Pull, Service, Source, Update,

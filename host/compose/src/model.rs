@@ -7,6 +7,7 @@
 //! `docs/reference/compose.md`.
 mod deploy;
 mod develop;
+mod extension;
 mod mount;
 mod network;
 mod port;
@@ -23,6 +24,7 @@ pub use deploy::{
     PreferenceModel, ResourceModel, RestartModel, RestartValue, UpdateModel,
 };
 pub use develop::{DevelopModel, WatchModel};
+pub use extension::{MinicloudModel, OverlapValue};
 pub use mount::{FileModel, FileMountModel, TmpfsModel, VolumeKind, VolumeModel, VolumeMountModel};
 pub use network::{AttachmentModel, IpamModel, IpamPoolModel, NetworkModel};
 pub use port::{ModeValue, PortModel, ProtocolValue};

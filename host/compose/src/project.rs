@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::path::PathBuf;
 
+use minicloud_core::spec::settings::SettingsChange;
 use minicloud_core::spec::{
     BucketSpec, Constraint, EgressChange, EndpointMode, FailureAction, HttpRoute, Labels,
     PublishedPort, Resources, RestartPolicy, UpdateOrder,
@@ -72,13 +73,17 @@ pub struct Service {
     pub update: Update,
     pub rollback: Update,
     pub health: Option<Health>,
+    /// Whether the check of the image does not apply.
+    pub has_own_health: bool,
     pub stop_grace_ms: Option<u64>,
     pub concurrency: Option<u32>,
     pub request_timeout_ms: Option<u64>,
     pub http_port: Option<u16>,
     pub needs: Vec<Dependency>,
-    /// Whether a task keeps its files when it restarts. Only the caller knows whether the image has any.
-    pub keeps_files: bool,
+    /// Without those that depend on the mounts and labels, which [`Service::change`] adds.
+    pub settings: SettingsChange,
+    /// The accepted obstacles, and what the build leaves out.
+    pub skip: Vec<String>,
     /// Whether `up` in the foreground shows the output of the service.
     pub attach: bool,
     /// `None`: the current image of the registry, or the local one if the registry does not answer.
@@ -135,6 +140,8 @@ pub struct VolumeMount {
     pub read_only: bool,
     /// The size limit of the volume, if its declaration has one.
     pub size_bytes: Option<u64>,
+    /// The number of copies, if the declaration sets it.
+    pub copies: Option<u32>,
     /// The folder of the volume that the tasks see in place of all of it.
     pub subpath: Option<String>,
     pub at: Place,

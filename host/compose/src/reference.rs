@@ -23,7 +23,7 @@ const INTRODUCTION: &str = "\
     default. A duration is written as `1m30s` or `500ms`, and a size as `64m` or `2g`. In a heading, `*` \
     is any name, and `[]` any item of a list.";
 
-/// The keys that the loader removes before it reads the model, and those of `programs`, in the form of the model.
+/// The keys that the loader removes before it reads the model, in the form of the model.
 const RESOLVED_BY_LOADER: &str = "
 /// The short form is the path.
 pub struct Include {
@@ -48,28 +48,6 @@ pub struct Compose {
 pub struct ServiceModel {
     /// Takes the keys of another service as defaults.
     pub extends: Extends,
-    /// As `--entrypoint`. A string is split as a shell does.
-    pub entrypoint: Words,
-    /// As `--workdir`.
-    pub working_dir: String,
-}
-pub struct BuildModel {
-    /// The path of the Dockerfile in the folder. The default is `Dockerfile` or `dockerfile`, if that exists.
-    pub dockerfile: String,
-    /// The text of the Dockerfile.
-    pub dockerfile_inline: String,
-    /// The stage of the Dockerfile that becomes the image. The default is the last one.
-    pub target: String,
-}
-pub struct MinicloudModel {
-    /// With `false`, the build ignores the Dockerfile. `true` confirms that a deployed service begins to follow it.
-    pub dockerfile: bool,
-    /// Programs, line numbers of the Dockerfile, and packages that the build leaves out, and accepted obstacles as `TOOL:KEY`.
-    pub skip: StringOrList,
-    /// As `--share-volumes`. It is on by default for a service that follows a Dockerfile.
-    pub share_volumes: bool,
-    /// As `--external`. It replaces the image, the command, the variables, the volumes and the health check.
-    pub external: String,
 }
 ";
 

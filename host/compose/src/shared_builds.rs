@@ -1,9 +1,6 @@
 //! Gives a service the build of the other service whose image it names, as a worker often does.
 use crate::load::Loaded;
-use crate::tree::{Entry, Kind, Map, Node};
-
-/// The keys of `x-minicloud` that concern the build.
-const OF_BUILD: [&str; 2] = ["dockerfile", "skip"];
+use crate::model::At;
 
 impl Loaded {
     /// Afterwards, such a service is checked, built and watched as if it had that `build` itself.
@@ -32,37 +29,15 @@ impl Loaded {
         Some(builder.clone())
     }
 
-    fn copy_build(&mut self, builder: &str, key: &str) -> Option<()> {
-        let build = self.compose.services.get(builder)?.value.build.clone();
-        self.compose.services.get_mut(key)?.value.build = build;
+    fn copy_build(&mut self, builder: &str, key: &str) {
+        let services = &mut self.compose.services;
+        let source = services[builder].value.clone();
+        let Some(At { value: own, .. }) = services.get_mut(key) else {
+            return;
+        };
 
-        let services = self.tree.as_map_mut()?.get_mut("services")?.as_map_mut()?;
-        let source = services.get(builder)?.clone();
-        let target = services.get_mut(key)?.as_map_mut()?;
-        put(target, "build", source.get("build")?.clone());
-
-        let extension = source.get("x-minicloud")?;
-        if target.get("x-minicloud").is_none() {
-            put(
-                target,
-                "x-minicloud",
-                Node::new(Kind::Map(Map::default()), &extension.at),
-            );
-        }
-        let own = target.get_mut("x-minicloud")?.as_map_mut()?;
-        for name in OF_BUILD {
-            if let (None, Some(value)) = (own.get(name), extension.get(name)) {
-                put(own, name, value.clone());
-            }
-        }
-        Some(())
+        own.build = source.build;
+        own.minicloud.dockerfile = own.minicloud.dockerfile.or(source.minicloud.dockerfile);
+        own.minicloud.skip = own.minicloud.skip.take().or(source.minicloud.skip);
     }
-}
-
-fn put(map: &mut Map, key: &str, value: Node) {
-    map.put(Entry {
-        key: key.to_owned(),
-        key_at: value.at.clone(),
-        value,
-    });
 }

@@ -82,7 +82,7 @@ impl Deploy {
         block_on(async {
             let client = connect_to_cluster(choice).await?;
             networks::check_unchanged(&client, &project).await?;
-            survey::for_cluster(&client, &mut loaded, &mut project).await?;
+            survey::for_cluster(&client, &loaded, &mut project).await?;
             let owner = Owner::new(&self.project, &loaded, Flavour::Stack);
             owner.claim(&client, &mut project).await?;
             warn(&data::warnings(&client, &owner, &project).await?);

@@ -31,7 +31,7 @@ impl Builds {
 
         let name = name(project, service);
         eprintln!("Building {name} in {}", source.folder.display());
-        self.build_quietly(client, &name, source, &options(loaded, service, source)?)
+        self.build_quietly(client, &name, source, &options(loaded, service, source))
             .await
             .map(Some)
             .with_context(|| format!("{}: service {}", source.at, service.key))

@@ -228,7 +228,7 @@ pub fn request(
         Mode::GlobalJob => (ApiMode::GlobalJob, None),
     };
 
-    let mut change = service.change(loaded);
+    let mut change = service.change();
     if works_alone(loaded, service) {
         change.update.order.get_or_insert(UpdateOrder::StopFirst);
         change.rollback.order.get_or_insert(UpdateOrder::StopFirst);
@@ -256,11 +256,7 @@ pub fn request(
         weight: service.weight,
         env: service.env.clone(),
         args: service.args.clone(),
-        mounts: service
-            .mounts
-            .iter()
-            .map(|written| mount(written, service.copies(written, loaded)))
-            .collect(),
+        mounts: service.mounts.iter().map(mount).collect(),
         secrets: names.uses(service, FileKind::Secret),
         configs: names.uses(service, FileKind::Config),
         keyvalue: names.buckets(service),
@@ -279,7 +275,7 @@ pub fn request(
     }
 }
 
-fn mount(mount: &minicloud_compose::VolumeMount, copies: Option<u32>) -> Mount {
+fn mount(mount: &minicloud_compose::VolumeMount) -> Mount {
     let (kind, source) = match &mount.source {
         MountSource::Volume(name) => (MountKind::Volume, name.clone()),
         MountSource::Host { path, .. } => (MountKind::Bind, path.display().to_string()),
@@ -290,6 +286,6 @@ fn mount(mount: &minicloud_compose::VolumeMount, copies: Option<u32>) -> Mount {
         target: mount.target.clone(),
         read_only: mount.read_only,
         size_bytes: mount.size_bytes,
-        copies,
+        copies: mount.copies,
     }
 }

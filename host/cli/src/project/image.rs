@@ -164,12 +164,11 @@ pub fn name(project: &Project, service: &Service) -> String {
 }
 
 /// What the compose file says about the build of a service, and about its start.
-pub fn options(loaded: &Loaded, service: &Service, source: &Build) -> anyhow::Result<Options> {
-    let keys = loaded.program_keys(&service.key)?;
+pub fn options(loaded: &Loaded, service: &Service, source: &Build) -> Options {
     let mut start = Start::default();
     (start.args, start.env) = (service.args.clone(), service.env.clone());
-    start.entrypoint = keys.entrypoint.map(|words| words.value);
-    start.folder = keys.working_dir.map(|folder| folder.value);
+    start.entrypoint = service.settings.entrypoint.clone();
+    start.folder = service.settings.workdir.clone();
     for mount in &service.mounts {
         match &mount.source {
             MountSource::Host { path, .. } => {
@@ -197,17 +196,22 @@ pub fn options(loaded: &Loaded, service: &Service, source: &Build) -> anyhow::Re
         !service.ports.is_empty() || !service.routes.is_empty() || service.health.is_some();
     start.is_in_stack = service.labels.contains_key("com.docker.stack.namespace");
 
-    let mut options = Options::default();
-    (options.args, options.start) = (source.args.clone(), Some(start));
-    (options.target, options.skip) = (keys.target, keys.skip);
-    options.dockerfile = match (keys.dockerfile_inline, keys.dockerfile) {
-        _ if keys.follows_dockerfile == Some(false) => Dockerfile::Ignored,
+    let build = model.build.clone().map(|it| it.value).unwrap_or_default();
+    let dockerfile = match (build.dockerfile_inline, build.dockerfile) {
+        _ if model.minicloud.dockerfile == Some(false) => Dockerfile::Ignored,
         (Some(text), _) => Dockerfile::Text(text),
         // Compose writes this default into the files that it generates.
         (None, Some(path)) if path != "Dockerfile" => Dockerfile::Path(path.into()),
         (None, _) => Dockerfile::Usual,
     };
-    Ok(options)
+    Options {
+        args: source.args.clone(),
+        start: Some(start),
+        target: build.target.filter(|target| !target.is_empty()),
+        skip: service.skip.clone(),
+        dockerfile,
+        ..Options::default()
+    }
 }
 
 /// Resolves a name or the path of a component file. Paths are relative to the directory of the

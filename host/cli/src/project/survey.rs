@@ -42,7 +42,7 @@ pub enum Depth {
 /// Prints the notes, and fails with the obstacles.
 pub async fn for_cluster(
     client: &Client,
-    loaded: &mut Loaded,
+    loaded: &Loaded,
     project: &mut Project,
 ) -> anyhow::Result<()> {
     let mut survey = quick(client, loaded, project).await?;
@@ -56,7 +56,7 @@ pub async fn for_cluster(
 /// Like [`for_cluster`], for a command that changes no service, or for a preview, which receives no env files.
 pub async fn of_builds(
     client: &Client,
-    loaded: &mut Loaded,
+    loaded: &Loaded,
     project: &mut Project,
 ) -> anyhow::Result<()> {
     quick(client, loaded, project).await?.report()
@@ -64,7 +64,7 @@ pub async fn of_builds(
 
 async fn quick<'a>(
     client: &'a Client,
-    loaded: &mut Loaded,
+    loaded: &Loaded,
     project: &mut Project,
 ) -> anyhow::Result<Survey<'a>> {
     let known = client.images().await?.into_iter().map(|image| image.name);
@@ -85,7 +85,7 @@ impl<'a> Survey<'a> {
 
     pub async fn examine(
         &mut self,
-        loaded: &mut Loaded,
+        loaded: &Loaded,
         project: &mut Project,
         depth: Depth,
     ) -> anyhow::Result<()> {
@@ -98,7 +98,6 @@ impl<'a> Survey<'a> {
         let services = project.services.clone();
         for service in &mut project.services {
             let findings = self.findings.entry(service.key.clone()).or_default();
-            let keys = loaded.program_keys(&service.key)?;
             for obstacle in project.obstacles.get(&service.key).into_iter().flatten() {
                 findings.obstacle(obstacle);
             }
@@ -106,7 +105,7 @@ impl<'a> Survey<'a> {
             let is_single = match (&service.source, self.plans.get(&service.key)) {
                 (_, Some(plan)) => {
                     if let Some(following) = plan.following() {
-                        follow(loaded, service, &following, &keys.skip, findings);
+                        follow(loaded, service, &following, findings);
                         if project.flavour == Flavour::Compose {
                             volumes::mark_anonymous(loaded, service, &mut project.volumes);
                             for target in following.volumes {
@@ -117,8 +116,7 @@ impl<'a> Survey<'a> {
                     }
                     // The build of a site has judged the keys for nginx.
                     if plan.following().is_some() && !plan.has_programs() {
-                        loaded.remove_key(&service.key, "entrypoint");
-                        loaded.remove_key(&service.key, "working_dir");
+                        (service.settings.entrypoint, service.settings.workdir) = (None, None);
                     }
                     !plan.has_programs()
                 }
@@ -127,8 +125,7 @@ impl<'a> Survey<'a> {
                     let kind =
                         images::examine(service, &services, loaded, self.known.as_ref(), findings);
                     if kind == Kind::Redis {
-                        redis::replace(service, &keys, findings);
-                        loaded.remove_key(&service.key, "entrypoint");
+                        redis::replace(service, findings);
                         // In a stack, each task would get a new volume.
                         if project.flavour == Flavour::Compose && redis::saves_data(service) {
                             let all = &mut project.volumes;
@@ -139,10 +136,11 @@ impl<'a> Survey<'a> {
                 }
             };
             if is_single {
-                refuse_program_keys(loaded, service, findings)?;
+                refuse_program_keys(loaded, service, findings);
             }
             // In Swarm, each task is a new container.
-            service.keeps_files = !is_single && project.flavour == Flavour::Compose;
+            let keeps_files = !is_single && project.flavour == Flavour::Compose;
+            service.settings.keeps_files = keeps_files.then_some(true);
         }
 
         for service in &project.services {
@@ -164,7 +162,7 @@ impl<'a> Survey<'a> {
             return Ok(());
         };
         let (options, folder) = (
-            image::options(loaded, service, source)?,
+            image::options(loaded, service, source),
             source.folder.clone(),
         );
         let has_command = options
@@ -210,7 +208,6 @@ fn follow(
     loaded: &Loaded,
     service: &mut Service,
     following: &Following<'_>,
-    skip: &[String],
     findings: &mut Findings,
 ) {
     service
@@ -238,7 +235,7 @@ fn follow(
             .into_iter()
             .chain(service.env.clone())
             .collect();
-        match health_of_image(test, options, &own, &env, skip, &at) {
+        match health_of_image(test, options, &own, &env, &service.skip, &at) {
             Ok(health) => service.health = health,
             Err(error) => findings.obstacle(format!(
                 "{error}; give the service a 'healthcheck' of its own, or 'healthcheck: {{disable: true}}'"
@@ -248,26 +245,29 @@ fn follow(
 }
 
 /// An image that is a single program has no use for them.
-fn refuse_program_keys(
-    loaded: &mut Loaded,
-    service: &Service,
-    findings: &mut Findings,
-) -> anyhow::Result<()> {
-    let keys = loaded.program_keys(&service.key)?;
-    let places = [
-        ("entrypoint", keys.entrypoint.map(|it| it.at)),
-        ("working_dir", keys.working_dir.map(|it| it.at)),
-    ];
-    for (key, at) in places {
-        if let Some(at) = at {
-            let obstacle = KEYS.refuse(
-                key,
-                key,
-                "this image is a single program, so give it arguments with 'command'",
-            );
-            findings.refuse(&at.to_string(), &obstacle, &keys.skip);
-            loaded.remove_key(&service.key, key);
-        }
+fn refuse_program_keys(loaded: &Loaded, service: &mut Service, findings: &mut Findings) {
+    let model = &loaded.compose.services[&service.key].value;
+    let entrypoint = service
+        .settings
+        .entrypoint
+        .take()
+        .and(model.entrypoint.as_ref());
+    let folder = service
+        .settings
+        .workdir
+        .take()
+        .and(model.working_dir.as_ref());
+
+    for (key, at) in [
+        ("entrypoint", entrypoint.map(|it| &it.at)),
+        ("working_dir", folder.map(|it| &it.at)),
+    ] {
+        let Some(at) = at else { continue };
+        let remedy = "this image is a single program, so give it arguments with 'command'";
+        findings.refuse(
+            &at.to_string(),
+            &KEYS.refuse(key, key, remedy),
+            &service.skip,
+        );
     }
-    Ok(())
 }

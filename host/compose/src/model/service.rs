@@ -3,7 +3,6 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use minicloud_core::limits::HOST_NAME_CHARS_MAX;
-use minicloud_core::spec::Instances;
 use minicloud_core::spec::settings::SettingsChange;
 use minicloud_keys::Obstacle;
 use serde::Deserialize;
@@ -12,7 +11,8 @@ use serde::de::{self, Deserializer, MapAccess, SeqAccess, Visitor};
 
 use super::{
     At, AttachmentModel, Bytes, Cores, DeployModel, DevelopModel, FileMountModel, KeyValues,
-    Milliseconds, Named, PortModel, StringOrList, VolumeKind, VolumeMountModel, Words,
+    Milliseconds, MinicloudModel, Named, PortModel, StringOrList, VolumeKind, VolumeMountModel,
+    Words,
 };
 use crate::keys::KEYS;
 use crate::place::Place;
@@ -45,6 +45,8 @@ pub struct ServiceModel {
     pub deploy: DeployModel,
     /// What `compose watch` does after a file has changed.
     pub develop: DevelopModel,
+    /// As `--entrypoint`. A string is split as a shell does.
+    pub entrypoint: Option<At<Words>>,
     /// Files with environment variables for the tasks.
     pub env_file: Vec<EnvFileModel>,
     /// Environment variables for the tasks. They take precedence over `env_file`. A name without a
@@ -103,6 +105,8 @@ pub struct ServiceModel {
     pub user: Option<String>,
     /// The volumes, and the folders and files of the machine, that the tasks mount.
     pub volumes: Vec<At<VolumeMountModel>>,
+    /// As `--workdir`.
+    pub working_dir: Option<At<String>>,
     /// Routes, as `--route`.
     #[serde(rename = "x-routes")]
     pub routes: Option<At<StringOrList>>,
@@ -213,57 +217,6 @@ pub struct LoggingModel {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ExtraHosts(pub Vec<String>);
 
-#[derive(Clone, Debug, Default, Deserialize)]
-#[serde(default)]
-pub struct MinicloudModel {
-    /// The URL of each bucket of `wasi:keyvalue`, as `--keyvalue`. `password-secret` names a secret
-    /// of the project.
-    pub keyvalue: BTreeMap<String, At<String>>,
-    /// Rules, as `--egress`. An empty list allows nothing.
-    pub egress: Option<At<StringOrList>>,
-    /// Paths, as `--egress-ca`.
-    pub egress_ca: Option<At<StringOrList>>,
-    /// As `--concurrency`.
-    pub concurrency: Option<u32>,
-    /// As `--instances`.
-    pub instances: Option<Instances>,
-    /// As `--request-timeout`.
-    pub request_timeout: Option<Milliseconds>,
-    /// As `--http-port`.
-    pub http_port: Option<u16>,
-    /// As `--idle-timeout`.
-    pub idle_timeout: Option<Milliseconds>,
-    /// As `--autoscale`. `deploy.replicas` is then only the number at the start.
-    pub autoscale: Option<At<String>>,
-    /// As `--autoscale-cpu`.
-    pub autoscale_cpu: Option<At<String>>,
-    /// As `--schedule`. It needs a job as `deploy.mode`.
-    pub schedule: Option<At<String>>,
-    /// As `--timezone`.
-    pub timezone: Option<At<String>>,
-    /// As `--overlap`.
-    pub overlap: Option<At<OverlapValue>>,
-    /// As `--time-limit`.
-    pub time_limit: Option<At<Milliseconds>>,
-    /// As `--catch-up`.
-    pub catch_up: Option<At<bool>>,
-    /// As `--update-max-error-rate`.
-    pub update_max_error_rate: Option<At<String>>,
-    /// As `--update-max-latency`.
-    pub update_max_latency: Option<Milliseconds>,
-}
-
-#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq)]
-#[serde(rename_all = "lowercase")]
-pub enum OverlapValue {
-    /// The due run does not start.
-    Skip,
-    /// It waits for the previous run.
-    Queue,
-    /// It stops the previous run.
-    Replace,
-}
-
 /// The short form is the folder.
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Eq)]
 #[serde(default)]
@@ -272,6 +225,12 @@ pub struct BuildModel {
     pub context: Option<String>,
     /// The values of `ARG` in a Dockerfile, and environment variables for the build command.
     pub args: KeyValues,
+    /// The path of the Dockerfile in the folder. The default is `Dockerfile` or `dockerfile`, if that exists.
+    pub dockerfile: Option<String>,
+    /// The text of the Dockerfile.
+    pub dockerfile_inline: Option<String>,
+    /// The stage of the Dockerfile that becomes the image. The default is the last one.
+    pub target: Option<String>,
     /// The tools of a build use the network of your machine, so `none` is an obstacle.
     pub network: Option<String>,
 }

@@ -34,6 +34,9 @@ impl Context<'_> {
                 read_only: mount.read_only
                     || !is_volume && declared.is_some_and(VolumeModel::is_bound_read_only),
                 size_bytes: size.map(|size| size.0),
+                copies: declared
+                    .and_then(|it| it.minicloud.copies)
+                    .filter(|_| is_volume),
                 subpath: subpath(mount).filter(|_| is_volume).map(str::to_owned),
                 at: at.clone(),
             });

@@ -10,7 +10,7 @@ use crate::place::Place;
 impl Context<'_> {
     /// Adds an obstacle, unless the service skips it.
     pub(super) fn refuse(&mut self, key: &str, at: &Place, obstacle: &Obstacle) {
-        let skip = self.loaded.program_keys(key).unwrap_or_default().skip;
+        let skip = self.loaded.compose.services[key].value.minicloud.skipped();
         if !obstacle.is_skipped(skip) {
             let lines = self.obstacles.entry(key.to_owned()).or_default();
             let line =

@@ -2,6 +2,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use minicloud_core::spec::settings::SettingsChange;
 use minicloud_core::spec::{BucketSpec, EndpointMode, Labels, expand};
 
 use super::dependencies::dependencies;
@@ -34,15 +35,14 @@ impl Context<'_> {
 
         crate::automation::change(&model.minicloud)?;
 
-        let keys = self.loaded.program_keys(key)?;
-        if let Some(address) = &keys.external {
+        if let Some(address) = &model.minicloud.external {
             return self.external(key, declared, address);
         }
         self.find_obstacles(key, model);
 
         let env = self.environment(model, at)?;
         let health = match &model.healthcheck {
-            Some(check) => health(check, &env, &keys.skip, &self.budget)?,
+            Some(check) => health(check, &env, model.minicloud.skipped(), &self.budget)?,
             None => None,
         };
 
@@ -85,12 +85,19 @@ impl Context<'_> {
             update: update(&deploy.update_config),
             rollback: update(&deploy.rollback_config),
             health,
+            has_own_health: model.has_own_health(),
             stop_grace_ms: model.stop_grace_period.map(|period| period.0),
             concurrency: model.minicloud.concurrency,
             request_timeout_ms: model.minicloud.request_timeout.map(|timeout| timeout.0),
             http_port: model.minicloud.http_port,
             needs: dependencies(model),
-            keeps_files: false,
+            settings: SettingsChange {
+                entrypoint: model.entrypoint.clone().map(|words| words.value.0),
+                workdir: model.working_dir.clone().map(|folder| folder.value),
+                share_volumes: model.minicloud.share_volumes,
+                ..model.settings().0
+            },
+            skip: model.minicloud.skipped().to_vec(),
             attach: model.attach != Some(false),
             pull: source::pull(model)?,
         })

@@ -47,7 +47,7 @@ impl Build {
             is_built(it) && (self.services.is_empty() || self.services.contains(&it.key))
         });
         block_on(async {
-            survey::of_builds(&client, &mut loaded, &mut project).await?;
+            survey::of_builds(&client, &loaded, &mut project).await?;
             let mut builds = Builds::default();
             for service in &project.services {
                 builds.build(&client, &loaded, &project, service).await?;

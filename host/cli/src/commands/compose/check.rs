@@ -48,7 +48,7 @@ impl Check {
             findings.obstacle(format!("{error:#}"));
         }
 
-        block_on(survey.examine(&mut loaded, &mut project, Depth::Full))?;
+        block_on(survey.examine(&loaded, &mut project, Depth::Full))?;
         survey.report()?;
         ensure!(
             !project.services.is_empty(),

@@ -84,7 +84,7 @@ fn check_builds(loaded: &Loaded, project: &Project) -> anyhow::Result<()> {
             continue;
         };
 
-        let options = image::options(loaded, service, build)?;
+        let options = image::options(loaded, service, build);
         let found = minicloud_build::plan(&build.folder, &options)
             .with_context(|| format!("{}: services.{}.build", build.at, service.key));
         match found {

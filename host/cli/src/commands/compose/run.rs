@@ -121,7 +121,7 @@ impl Run {
         let (client, owner) = (&client, Owner::new(&args, &loaded, Flavour::Compose));
 
         block_on(async {
-            up::prepare(&node, client, &owner, &mut loaded, &mut project).await?;
+            up::prepare(&node, client, &owner, &loaded, &mut project).await?;
             let service = self.task.service(&project);
             let when = if self.build {
                 BuildWhen::Always
@@ -274,7 +274,7 @@ impl Task {
         }
         job.env.extend(self.variables());
 
-        let mut change = job.change(loaded);
+        let mut change = job.change();
         change.settings.workdir = self.workdir.clone().or(change.settings.workdir);
         (change.settings.automation, change.settings.idle_timeout_ms) = (Default::default(), None);
         change.settings.entrypoint = entrypoint.or(change.settings.entrypoint);

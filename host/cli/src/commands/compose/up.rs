@@ -64,7 +64,7 @@ impl Up {
         }
 
         let owner = Owner::new(&args, &loaded, Flavour::Compose);
-        if let Err(error) = block_on(prepare(&node, &client, &owner, &mut loaded, &mut project)) {
+        if let Err(error) = block_on(prepare(&node, &client, &owner, &loaded, &mut project)) {
             if is_new_node {
                 node.release(&block_on(Remaining::find(&client, &project.name))?)?;
             }
@@ -335,7 +335,7 @@ pub(super) async fn prepare(
     node: &ProjectNode,
     client: &Client,
     owner: &Owner,
-    loaded: &mut Loaded,
+    loaded: &Loaded,
     project: &mut Project,
 ) -> anyhow::Result<()> {
     survey::for_cluster(client, loaded, project).await?;

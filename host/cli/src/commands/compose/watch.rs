@@ -69,7 +69,7 @@ impl Watch {
 
         let watching = async {
             let owner = Owner::new(&args, &loaded, Flavour::Compose);
-            up::prepare(&node, &client, &owner, &mut loaded, &mut project).await?;
+            up::prepare(&node, &client, &owner, &loaded, &mut project).await?;
             if !self.no_up {
                 Up::start_detached(&node, &client, &loaded, &project, BuildWhen::Always).await?;
             }
@@ -198,7 +198,7 @@ impl Reload<'_> {
             eprintln!("Service {key}  building");
             let (name, options) = (
                 image::name(project, service),
-                image::options(loaded, service, source)?,
+                image::options(loaded, service, source),
             );
             if let Err(error) = Builds::default()
                 .build_quietly(client, &name, source, &options)

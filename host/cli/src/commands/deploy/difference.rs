@@ -71,7 +71,7 @@ async fn wanted_image(
 
     let image = image::name(project, service);
     eprintln!("Building {image} in {}", source.folder.display());
-    let options = image::options(loaded, service, source)?;
+    let options = image::options(loaded, service, source);
     let built = build::build(client, &source.folder, &options).await?;
     Ok((
         Resolved {

@@ -77,7 +77,7 @@ impl Deploy {
 
         block_on(async {
             let client = connect::client(choice).await?;
-            survey::for_cluster(&client, &mut loaded, &mut project).await?;
+            survey::for_cluster(&client, &loaded, &mut project).await?;
             let owner = Owner::new(&args, &loaded, Flavour::Stack);
             owner.claim(&client, &mut project).await?;
             warn(&data::warnings(&client, &owner, &project).await?);

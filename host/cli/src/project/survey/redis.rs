@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use minicloud_build::Findings;
-use minicloud_compose::{MountSource, ProgramKeys, Service, Source, split_words};
+use minicloud_compose::{MountSource, Service, Source, split_words};
 use minicloud_keys::{SKIP_VARIABLE, Table};
 use minicloud_node_base::text_file;
 
@@ -32,16 +32,16 @@ struct Replacement<'a> {
     findings: &'a mut Findings,
 }
 
-pub fn replace(service: &mut Service, keys: &ProgramKeys, findings: &mut Findings) {
+pub fn replace(service: &mut Service, findings: &mut Findings) {
     let Source::Image(image) =
         std::mem::replace(&mut service.source, Source::Image("redis".to_owned()))
     else {
         return;
     };
-    let entrypoint = keys.entrypoint.iter().flat_map(|words| words.value.clone());
+    let entrypoint = service.settings.entrypoint.take().unwrap_or_default();
     service.args.splice(..0, entrypoint);
 
-    let skip = &keys.skip;
+    let skip = &service.skip.clone();
     let mut replacement = Replacement {
         service,
         skip,

@@ -24,9 +24,10 @@ pub async fn check(
             continue;
         };
         let findings = survey.findings.entry(service.key.clone()).or_default();
-        if loaded
-            .program_keys(&service.key)?
-            .follows_dockerfile
+        if loaded.compose.services[&service.key]
+            .value
+            .minicloud
+            .dockerfile
             .is_some()
         {
             continue;

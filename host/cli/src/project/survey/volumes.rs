@@ -16,7 +16,7 @@ pub fn add_for_image(
     volumes: &mut Vec<ProjectVolume>,
     findings: &mut Findings,
 ) {
-    let temporary = service.change(loaded).settings.tmpfs_add;
+    let temporary = &service.settings.tmpfs_add;
     let mounted = service.mounts.iter().map(|mount| &mount.target);
     let mut targets = mounted.chain(temporary.keys());
     if targets.any(|it| it.trim_end_matches('/') == target) {
@@ -35,6 +35,7 @@ pub fn add_for_image(
         target: target.to_owned(),
         read_only: false,
         size_bytes: None,
+        copies: None,
         subpath: None,
         at: service.at.clone(),
     });

@@ -52,8 +52,10 @@ pub fn of(loaded: &Loaded, project: &Project) -> anyhow::Result<Vec<Rule>> {
         }
 
         if let (Source::Build(build), []) = (&service.source, &written[..]) {
-            let mut model = WatchModel::default();
-            model.path = Some(build.folder.display().to_string());
+            let mut model = WatchModel {
+                path: Some(build.folder.display().to_string()),
+                ..WatchModel::default()
+            };
             let gitignore = text_file::read(&build.folder.join(".gitignore")).unwrap_or_default();
             let is_valid = |line: &&str| patterns(&build.folder, [*line]).is_ok();
             model.ignore.0 = gitignore
@@ -110,7 +112,7 @@ impl Rule {
             ignore: patterns(path, ignored)?,
             include: include.transpose()?,
             output: build.and_then(|build| {
-                let options = image::options(loaded, service, build).ok()?;
+                let options = image::options(loaded, service, build);
                 minicloud_build::plan(&build.folder, &options)
                     .ok()?
                     .command_output()

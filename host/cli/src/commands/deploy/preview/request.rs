@@ -62,7 +62,7 @@ impl Deploy {
         let_awaited_services_end(&loaded, &mut project);
         print_warnings(&project);
         check::project(&loaded, &project)?;
-        survey::of_builds(client, &mut loaded, &mut project).await?;
+        survey::of_builds(client, &loaded, &mut project).await?;
 
         let flags = &self.preview;
         let scrub = scrub::in_files(&self.project, &loaded)?;
@@ -245,7 +245,7 @@ impl Images<'_> {
         let about = || format!("{}: service {}", source.at, service.key);
         let built = self
             .builds
-            .built(client, source, &image::options(loaded, service, source)?)
+            .built(client, source, &image::options(loaded, service, source))
             .await
             .with_context(about)?;
 
