@@ -189,14 +189,14 @@ impl Client {
     }
 
     pub async fn create_service(&self, service: &CreateService) -> Result<Created> {
-        self.check_node_knows(&service.settings).await?;
+        self.check_node_knows(&service.change.settings).await?;
         self.check_node_knows_mounts(&service.mounts).await?;
         self.send(Method::POST, "/v1/services", service).await
     }
 
     /// Creates the service, or updates it if it differs from the description.
     pub async fn declare_service(&self, service: &CreateService) -> Result<Declared> {
-        self.check_node_knows(&service.settings).await?;
+        self.check_node_knows(&service.change.settings).await?;
         self.check_node_knows_mounts(&service.mounts).await?;
         self.send(Method::POST, "/v1/services/declare", service)
             .await
@@ -205,7 +205,7 @@ impl Client {
     /// Checks whether the service could be created, without creating it. Its networks, secrets and
     /// configs do not have to exist yet.
     pub async fn check_service(&self, service: &CreateService) -> Result<Checked> {
-        self.check_node_knows(&service.settings).await?;
+        self.check_node_knows(&service.change.settings).await?;
         self.check_node_knows_mounts(&service.mounts).await?;
         self.send(Method::POST, "/v1/services/check", service).await
     }
@@ -216,7 +216,7 @@ impl Client {
     }
 
     pub async fn update_service(&self, service: &str, update: &UpdateService) -> Result<Changed> {
-        self.check_node_knows(&update.settings).await?;
+        self.check_node_knows(&update.change.settings).await?;
         self.check_node_knows_mounts(&update.mounts_add).await?;
         self.send(
             Method::POST,

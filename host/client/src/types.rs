@@ -6,7 +6,6 @@
 mod automation;
 mod backup;
 mod certificate;
-mod change;
 mod cluster;
 mod declared;
 mod deployment;

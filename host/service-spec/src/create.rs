@@ -22,7 +22,7 @@ pub fn create(
     image: Image,
     mut defaults: ImageDefaults,
 ) -> Result<ServiceSpec, SpecError> {
-    let change = request.change();
+    let change = request.change.clone();
     let name = match request.name {
         Some(name) => name,
         None => unused_name(state, &image.name),

@@ -23,7 +23,7 @@ pub fn one_off(
     let name = request.name.clone();
     let name =
         name.ok_or_else(|| SpecError::invalid("the job has no name; add the field 'name'"))?;
-    let mut task = match request.settings.beside {
+    let mut task = match request.change.settings.beside {
         Some(task) => template_beside(state, service, task)?,
         None => service.spec.task.clone(),
     };
@@ -95,7 +95,7 @@ fn template_beside(
 }
 
 fn change_command(task: &mut TaskTemplate, request: &CreateService) {
-    let wanted = &request.settings;
+    let wanted = &request.change.settings;
     // The arguments of the service are meant for its own entrypoint.
     if wanted.entrypoint.is_some() || !request.args.is_empty() {
         task.args.clone_from(&request.args);

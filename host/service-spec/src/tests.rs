@@ -1,7 +1,7 @@
 //! Tests for the specs that requests create and change.
 use minicloud_client::image::ImageDefaults;
 use minicloud_client::types::{CreateService, Mode, UpdateService};
-use minicloud_core::spec::{Digest, Image, Mount, MountKind, PublishedPort};
+use minicloud_core::spec::{Digest, Image, Mount, MountKind, PublishedPort, ServiceChange};
 use minicloud_core::state::Service;
 
 use super::*;
@@ -40,7 +40,10 @@ fn a_service_gets_a_name_and_the_defaults_of_its_image() {
     assert_eq!(spec.task.concurrency, Some(4));
     assert_eq!(
         created(CreateService {
-            concurrency: Some(1),
+            change: ServiceChange {
+                concurrency: Some(1),
+                ..ServiceChange::default()
+            },
             ..Default::default()
         })
         .unwrap()
@@ -91,7 +94,6 @@ fn the_request_takes_precedence_over_the_defaults_of_the_image() {
     let from_request = template(CreateService {
         args: vec!["--one".into()],
         env: [("B".to_owned(), "2".to_owned())].into(),
-        http_port: Some(80),
         mounts: vec![Mount {
             kind: MountKind::Volume,
             source: "mine".into(),
@@ -100,6 +102,10 @@ fn the_request_takes_precedence_over_the_defaults_of_the_image() {
             size_bytes: None,
             copies: None,
         }],
+        change: ServiceChange {
+            http_port: Some(80),
+            ..ServiceChange::default()
+        },
         ..Default::default()
     });
     assert_eq!(
@@ -288,15 +294,21 @@ fn a_setting_of_a_later_version_is_rejected() {
 #[test]
 fn only_an_update_restores_defaults_with_empty_values() {
     let request = |hostname: &str, concurrency| CreateService {
-        hostname: Some(hostname.into()),
-        concurrency: Some(concurrency),
+        change: ServiceChange {
+            hostname: Some(hostname.into()),
+            concurrency: Some(concurrency),
+            ..ServiceChange::default()
+        },
         ..Default::default()
     };
     assert!(created(request("", 1)).unwrap().check().is_err());
     assert!(created(request("web", 0)).unwrap().check().is_err());
 
     let before = service(created(request("web", 1)).unwrap());
-    let empty = UpdateService::default().with_change(&request("", 0).change());
+    let empty = UpdateService {
+        change: request("", 0).change,
+        ..UpdateService::default()
+    };
     let after = update(&ClusterState::default(), &before, &empty, None).unwrap();
     assert_eq!((after.task.hostname, after.task.concurrency), (None, None));
 }

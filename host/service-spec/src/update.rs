@@ -54,7 +54,7 @@ pub fn update(
     spec.labels.extend(request.labels_add.clone());
     spec.endpoint_mode = request.endpoint_mode.unwrap_or(spec.endpoint_mode);
 
-    apply(request.change(), &mut spec)?;
+    apply(request.change.clone(), &mut spec)?;
     // In an update, these values restore the default.
     spec.task.hostname.take_if(|hostname| hostname.is_empty());
     spec.task.concurrency.take_if(|limit| *limit == 0);

@@ -154,7 +154,11 @@ mod tests {
     fn the_service_is_a_job_with_one_task_that_is_not_restarted() {
         let service = read("./build/Hello.wasm --all");
         assert_eq!(
-            (service.mode, service.replicas, service.restart.condition),
+            (
+                service.mode,
+                service.replicas,
+                service.change.restart.condition
+            ),
             (Mode::ReplicatedJob, None, Some(RestartCondition::None))
         );
         assert_eq!(
@@ -190,7 +194,7 @@ mod tests {
         assert_eq!(
             (
                 service.env["A"].as_str(),
-                service.hostname.as_deref(),
+                service.change.hostname.as_deref(),
                 service.mounts.len()
             ),
             ("1", Some("h"), 1)
@@ -199,11 +203,11 @@ mod tests {
             (
                 service.constraints.len(),
                 service.labels["x"].as_str(),
-                service.stop_grace_ms
+                service.change.stop_grace_ms
             ),
             (1, "y", Some(2_000))
         );
-        assert_eq!(service.limit_memory_bytes, Some(64 << 20));
+        assert_eq!(service.change.limit_memory_bytes, Some(64 << 20));
         assert_eq!(
             (service.secrets[0].source.as_str(), service.configs[0].mode),
             ("password", Some(0o400))

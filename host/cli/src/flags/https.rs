@@ -49,10 +49,12 @@ impl HttpsFlags {
             (!values.is_empty()).then(|| all.copied().collect())
         };
 
-        let mut change = RouteClientsChange::default();
-        change.trusted_proxies = joined(&self.trusted_proxies);
-        change.proxy_protocol = joined(&self.proxy_protocol);
-        change.rate_limit = self.route_rate_limit;
+        let mut change = RouteClientsChange {
+            trusted_proxies: joined(&self.trusted_proxies),
+            proxy_protocol: joined(&self.proxy_protocol),
+            rate_limit: self.route_rate_limit,
+            ..RouteClientsChange::default()
+        };
         change
     }
 

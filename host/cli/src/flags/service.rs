@@ -96,12 +96,14 @@ pub struct ResourceFlags {
 
 impl ResourceFlags {
     pub fn change(self) -> ServiceChange {
-        let mut change = ServiceChange::default();
-        change.limit_memory_bytes = self.limit_memory;
-        change.limit_cpu_millis = self.limit_cpu;
-        change.reserve_memory_bytes = self.reserve_memory;
-        change.reserve_cpu_millis = self.reserve_cpu;
-        change.concurrency = self.concurrency;
+        let mut change = ServiceChange {
+            limit_memory_bytes: self.limit_memory,
+            limit_cpu_millis: self.limit_cpu,
+            reserve_memory_bytes: self.reserve_memory,
+            reserve_cpu_millis: self.reserve_cpu,
+            concurrency: self.concurrency,
+            ..ServiceChange::default()
+        };
         change.settings.instances = self.instances;
         change.request_timeout_ms = self.request_timeout;
         change.http_port = self.http_port;

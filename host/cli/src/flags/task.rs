@@ -108,7 +108,8 @@ impl TaskFlags {
                 .into_iter()
                 .map(|label| (label.key, label.value))
                 .collect(),
-            ..CreateService::default().with_change(&change)
+            change,
+            ..CreateService::default()
         })
     }
 }

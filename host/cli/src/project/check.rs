@@ -171,7 +171,7 @@ fn spec(loaded: &Loaded, keys: &Keys, service: &Service) -> anyhow::Result<()> {
             bail!("{key}: cannot spread over '{label}': use node.labels.NAME");
         }
     }
-    for pem in &request.egress.authorities_add {
+    for pem in &request.change.egress.authorities_add {
         if let Some(problem) =
             minicloud_service_spec::authorities::authority_problem(pem, "egress_ca")
         {

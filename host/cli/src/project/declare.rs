@@ -271,7 +271,8 @@ pub fn request(
             .iter()
             .map(|label| format!("spread={label}"))
             .collect(),
-        ..CreateService::default().with_change(&change)
+        change,
+        ..CreateService::default()
     }
 }
 

@@ -106,8 +106,11 @@ mod tests {
         let client = Client::connect(&socket).await.unwrap();
 
         let mut create = CreateService::default();
-        create.settings.hosts_add = vec!["db:192.0.2.7".parse().unwrap()];
-        let update = UpdateService::default().with_change(&create.change());
+        create.change.settings.hosts_add = vec!["db:192.0.2.7".parse().unwrap()];
+        let update = UpdateService {
+            change: create.change.clone(),
+            ..UpdateService::default()
+        };
         for error in [
             client.create_service(&create).await.unwrap_err(),
             client.declare_service(&create).await.unwrap_err(),

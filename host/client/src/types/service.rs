@@ -4,16 +4,16 @@ use std::net::Ipv4Addr;
 
 use minicloud_core::automation::{Autoscale, Runs, Sizing};
 use minicloud_core::id::{Index, ServiceId};
-use minicloud_core::spec::settings::SettingsChange;
 use minicloud_core::spec::{
-    EgressChange, EndpointMode, HttpRoute, Labels, Mount, PublishedPort, ServiceMode, ServiceSpec,
+    Autoscale, EndpointMode, HttpRoute, Labels, Mount, PublishedPort, ServiceChange, ServiceMode,
+    ServiceSpec,
 };
 use minicloud_core::state::UpdateProgress;
 use minicloud_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::{FileUse, HealthChange, RestartChange, ScheduleStatus, UpdateConfigChange};
+use super::{FileUse, ScheduleStatus};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ServiceSummary {
@@ -192,8 +192,6 @@ pub struct CreateService {
     #[serde(default)]
     pub env: BTreeMap<String, String>,
     #[serde(default)]
-    pub hostname: Option<String>,
-    #[serde(default)]
     pub args: Vec<String>,
     #[serde(default)]
     pub mounts: Vec<Mount>,
@@ -204,46 +202,17 @@ pub struct CreateService {
     /// The buckets of `wasi:keyvalue`, such as `default=redis://redis:6379,password-secret=NAME`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub keyvalue: Vec<String>,
-    #[serde(default)]
-    pub limit_memory_bytes: Option<u64>,
-    #[serde(default)]
-    pub limit_cpu_millis: Option<u32>,
-    #[serde(default)]
-    pub reserve_memory_bytes: Option<u64>,
-    #[serde(default)]
-    pub reserve_cpu_millis: Option<u32>,
-    #[serde(default)]
-    pub concurrency: Option<u32>,
-    /// 0 means no limit.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub request_timeout_ms: Option<u64>,
-    #[serde(default)]
-    pub http_port: Option<u16>,
     /// The placement constraints, such as `node.role==worker`.
     #[serde(default)]
     pub constraints: Vec<String>,
-    #[serde(default)]
-    pub replicas_max_per_node: Option<u32>,
     /// The placement preferences, such as `spread=node.labels.zone`. The first one is the most
     /// important.
     #[serde(default)]
     pub placement_preferences: Vec<String>,
     #[serde(default)]
     pub labels: Labels,
-    #[serde(default)]
-    pub health: HealthChange,
-    #[serde(default, skip_serializing_if = "EgressChange::is_empty")]
-    pub egress: EgressChange,
-    #[serde(default)]
-    pub stop_grace_ms: Option<u64>,
-    #[serde(default)]
-    pub restart: RestartChange,
-    #[serde(default)]
-    pub update: UpdateConfigChange,
-    #[serde(default)]
-    pub rollback: UpdateConfigChange,
-    #[serde(default, skip_serializing_if = "SettingsChange::is_empty")]
-    pub settings: SettingsChange,
+    #[serde(flatten)]
+    pub change: ServiceChange,
 }
 
 /// `POST /v1/services/{service}/update`. Absent fields do not change. Each `*_rm` field takes
@@ -293,9 +262,6 @@ pub struct UpdateService {
     pub env_add: BTreeMap<String, String>,
     #[serde(default)]
     pub env_rm: Vec<String>,
-    /// An empty string means the default hostname.
-    #[serde(default)]
-    pub hostname: Option<String>,
     #[serde(default)]
     pub args: Option<Vec<String>>,
     #[serde(default)]
@@ -319,31 +285,10 @@ pub struct UpdateService {
     /// The names of the buckets to remove.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub keyvalue_rm: Vec<String>,
-    /// 0 means the default limit.
-    #[serde(default)]
-    pub limit_memory_bytes: Option<u64>,
-    /// 0 means no limit.
-    #[serde(default)]
-    pub limit_cpu_millis: Option<u32>,
-    #[serde(default)]
-    pub reserve_memory_bytes: Option<u64>,
-    #[serde(default)]
-    pub reserve_cpu_millis: Option<u32>,
-    /// 0 means the default of the image.
-    #[serde(default)]
-    pub concurrency: Option<u32>,
-    /// 0 means no limit.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub request_timeout_ms: Option<u64>,
-    #[serde(default)]
-    pub http_port: Option<u16>,
     #[serde(default)]
     pub constraints_add: Vec<String>,
     #[serde(default)]
     pub constraints_rm: Vec<String>,
-    /// 0 means no limit.
-    #[serde(default)]
-    pub replicas_max_per_node: Option<u32>,
     #[serde(default)]
     pub placement_preferences_add: Vec<String>,
     #[serde(default)]
@@ -352,23 +297,11 @@ pub struct UpdateService {
     pub labels_add: Labels,
     #[serde(default)]
     pub labels_rm: Vec<String>,
-    #[serde(default)]
-    pub health: HealthChange,
-    #[serde(default, skip_serializing_if = "EgressChange::is_empty")]
-    pub egress: EgressChange,
-    #[serde(default)]
-    pub stop_grace_ms: Option<u64>,
-    #[serde(default)]
-    pub restart: RestartChange,
-    #[serde(default)]
-    pub update: UpdateConfigChange,
-    #[serde(default)]
-    pub rollback: UpdateConfigChange,
-    #[serde(default, skip_serializing_if = "SettingsChange::is_empty")]
-    pub settings: SettingsChange,
     /// Replaces all tasks, even if nothing else has changed.
     #[serde(default)]
     pub force: bool,
+    #[serde(flatten)]
+    pub change: ServiceChange,
 }
 
 /// `POST /v1/services/{service}/rollback`

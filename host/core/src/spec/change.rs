@@ -12,23 +12,46 @@ use super::{
 };
 
 /// The settings of a service that a user has given. An absent one keeps its value.
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ServiceChange {
+    /// An empty string means the default hostname.
+    #[serde(default)]
     pub hostname: Option<String>,
+    /// 0 means the default limit.
+    #[serde(default)]
     pub limit_memory_bytes: Option<u64>,
+    /// 0 means no limit.
+    #[serde(default)]
     pub limit_cpu_millis: Option<u32>,
+    #[serde(default)]
     pub reserve_memory_bytes: Option<u64>,
+    #[serde(default)]
     pub reserve_cpu_millis: Option<u32>,
+    /// 0 means the default of the image.
+    #[serde(default)]
     pub concurrency: Option<u32>,
+    /// 0 means no limit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub request_timeout_ms: Option<u64>,
+    #[serde(default)]
     pub http_port: Option<u16>,
+    /// 0 means no limit.
+    #[serde(default)]
     pub replicas_max_per_node: Option<u32>,
+    #[serde(default)]
     pub stop_grace_ms: Option<u64>,
+    #[serde(default)]
     pub health: HealthChange,
+    #[serde(default, skip_serializing_if = "EgressChange::is_empty")]
     pub egress: EgressChange,
+    #[serde(default)]
     pub restart: RestartChange,
+    #[serde(default)]
     pub update: UpdateConfigChange,
+    #[serde(default)]
     pub rollback: UpdateConfigChange,
+    #[serde(default, skip_serializing_if = "SettingsChange::is_empty")]
     pub settings: SettingsChange,
 }
 

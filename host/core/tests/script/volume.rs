@@ -31,10 +31,11 @@ pub fn remove(world: &mut World, arguments: &Arguments) -> Answer {
 /// `update-volume data copies=3 min=2 spread=node.labels.zone`
 pub fn update(world: &mut World, arguments: &Arguments) -> Answer {
     let volume = world.state.find_volume(arguments.word(0))?.id;
-    let mut change = CopiesChange::default();
-    change.copies = arguments.number("copies").map(|number| number as u32);
-    change.min_copies = arguments.number("min").map(|number| number as u32);
-    change.spread = arguments.option("spread").map(str::to_owned);
+    let change = CopiesChange {
+        copies: arguments.number("copies").map(|number| number as u32),
+        min_copies: arguments.number("min").map(|number| number as u32),
+        spread: arguments.option("spread").map(str::to_owned),
+    };
     without_output(world.apply(Command::ChangeCopies(CopiesCommand::Configure {
         volume,
         change,
@@ -63,8 +64,10 @@ pub fn begin_fill(world: &mut World, arguments: &Arguments) -> Answer {
 
 /// `finish-fill data@.restore replaces=data force=true`
 pub fn finish_fill(world: &mut World, arguments: &Arguments) -> Answer {
-    let mut filled = Filled::default();
-    filled.volume = world.state.find_volume(arguments.word(0))?.id;
+    let mut filled = Filled {
+        volume: world.state.find_volume(arguments.word(0))?.id,
+        ..Filled::default()
+    };
     if let Some(old) = arguments.option("replaces") {
         filled.replaces = Some(world.state.find_volume(old)?.id);
     }

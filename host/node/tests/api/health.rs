@@ -2,7 +2,7 @@
 use std::time::Duration;
 
 use minicloud_client::types::{CreateService, HealthChange, TaskSummary, UpdateService};
-use minicloud_core::spec::HealthProbe;
+use minicloud_core::spec::{HealthProbe, ServiceChange};
 use minicloud_core::task::{Health, TaskState};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
@@ -66,9 +66,12 @@ async fn an_unhealthy_task_leaves_the_routes_and_is_replaced() {
 
     world
         .service(CreateService {
-            health: tcp(80),
             replicas: Some(2),
             ports: vec![published],
+            change: ServiceChange {
+                health: tcp(80),
+                ..ServiceChange::default()
+            },
             ..echo("web", &[])
         })
         .await;
@@ -121,7 +124,10 @@ async fn a_task_counts_as_running_only_when_it_is_healthy() {
     };
     client
         .create_service(&CreateService {
-            health,
+            change: ServiceChange {
+                health,
+                ..ServiceChange::default()
+            },
             ..echo("web", &[])
         })
         .await
@@ -148,7 +154,10 @@ async fn a_task_counts_as_running_only_when_it_is_healthy() {
         .update_service(
             "web",
             &UpdateService {
-                health: tcp(80),
+                change: ServiceChange {
+                    health: tcp(80),
+                    ..ServiceChange::default()
+                },
                 ..Default::default()
             },
         )
@@ -164,7 +173,10 @@ async fn a_task_counts_as_running_only_when_it_is_healthy() {
         .update_service(
             "web",
             &UpdateService {
-                health: off.clone(),
+                change: ServiceChange {
+                    health: off.clone(),
+                    ..ServiceChange::default()
+                },
                 ..Default::default()
             },
         )
@@ -182,7 +194,10 @@ async fn a_task_counts_as_running_only_when_it_is_healthy() {
             .update_service(
                 "web",
                 &UpdateService {
-                    health: tries.clone(),
+                    change: ServiceChange {
+                        health: tries.clone(),
+                        ..ServiceChange::default()
+                    },
                     ..Default::default()
                 },
             )
@@ -198,7 +213,10 @@ async fn a_task_counts_as_running_only_when_it_is_healthy() {
             .update_service(
                 "web",
                 &UpdateService {
-                    health: both,
+                    change: ServiceChange {
+                        health: both,
+                        ..ServiceChange::default()
+                    },
                     ..Default::default()
                 },
             )

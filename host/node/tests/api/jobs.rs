@@ -3,7 +3,7 @@ use minicloud_client::Client;
 use minicloud_client::types::{
     CreateService, JobCount, LogQuery, Mode, RestartChange, ScaleServices, UpdateService,
 };
-use minicloud_core::spec::RestartCondition;
+use minicloud_core::spec::{RestartCondition, ServiceChange};
 use minicloud_core::state::Role;
 use minicloud_core::task::TaskState;
 use tokio::time::timeout;
@@ -21,9 +21,17 @@ fn job(name: &str, args: &str, total: u32) -> CreateService {
         mode: Mode::ReplicatedJob,
         replicas: Some(total),
         args,
-        http_port: Some(80),
+        change: ServiceChange {
+            http_port: Some(80),
+            ..ServiceChange::default()
+        },
         ..echo(name, &[])
     }
+}
+
+fn with_restart(mut job: CreateService, restart: RestartChange) -> CreateService {
+    job.change.restart = restart;
+    job
 }
 
 /// Follows the log of a service until its tasks have ended. Returns the lines.
@@ -137,10 +145,7 @@ async fn a_failed_job_reports_the_reason() {
     };
     world
         .client
-        .create_service(&CreateService {
-            restart: once,
-            ..job("once", FAILS, 1)
-        })
+        .create_service(&with_restart(job("once", FAILS, 1), once))
         .await
         .unwrap();
 
@@ -158,10 +163,7 @@ async fn a_failed_job_reports_the_reason() {
     };
     world
         .client
-        .create_service(&CreateService {
-            restart: again,
-            ..job("twice", FAILS, 1)
-        })
+        .create_service(&with_restart(job("twice", FAILS, 1), again))
         .await
         .unwrap();
     assert_eq!(
@@ -173,10 +175,7 @@ async fn a_failed_job_reports_the_reason() {
     // The log of a job that is stopped also ends.
     world
         .client
-        .create_service(&CreateService {
-            restart: once,
-            ..job("long", "", 1)
-        })
+        .create_service(&with_restart(job("long", "", 1), once))
         .await
         .unwrap();
 

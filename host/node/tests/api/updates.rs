@@ -3,6 +3,7 @@ use minicloud_client::Client;
 use minicloud_client::types::{
     CreateService, Progress, RollbackService, ScaleServices, UpdateConfigChange, UpdateService,
 };
+use minicloud_core::spec::ServiceChange;
 use minicloud_core::state::UpdateState;
 use minicloud_core::task::TaskState;
 
@@ -50,7 +51,10 @@ async fn a_service_has_not_converged_if_its_task_fails_soon_after_the_start() {
     .unwrap();
     let service = CreateService {
         args: vec![FAILS.into()],
-        restart,
+        change: ServiceChange {
+            restart,
+            ..ServiceChange::default()
+        },
         ..echo("web", &[])
     };
     world.client.create_service(&service).await.unwrap();
@@ -108,7 +112,10 @@ async fn a_version_that_had_no_tasks_yet_is_monitored_after_scaling() {
     let restart =
         serde_json::json!({ "condition": "on-failure", "max_attempts": 1, "delay_ms": 0 });
     let service = CreateService {
-        restart: serde_json::from_value(restart).unwrap(),
+        change: ServiceChange {
+            restart: serde_json::from_value(restart).unwrap(),
+            ..ServiceChange::default()
+        },
         ..echo("web", &[])
     };
     world.service(service).await;
@@ -151,7 +158,10 @@ async fn a_failed_update_is_rolled_back_and_reports_the_reason() {
     world
         .service(CreateService {
             replicas: Some(2),
-            update: on_failure("rollback"),
+            change: ServiceChange {
+                update: on_failure("rollback"),
+                ..ServiceChange::default()
+            },
             ..echo("web", &[])
         })
         .await;
@@ -198,7 +208,10 @@ async fn a_user_can_roll_back_a_paused_update() {
     world
         .service(CreateService {
             replicas: Some(2),
-            update: on_failure("pause"),
+            change: ServiceChange {
+                update: on_failure("pause"),
+                ..ServiceChange::default()
+            },
             ..echo("web", &[])
         })
         .await;

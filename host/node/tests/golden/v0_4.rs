@@ -280,11 +280,12 @@ fn access_commands() -> [Command; 5] {
 fn route_clients() -> RouteClientsChange {
     let ranges = |text: &str| Some(text.split(' ').map(|word| word.parse().unwrap()).collect());
 
-    let mut change = RouteClientsChange::default();
-    change.trusted_proxies = ranges("192.0.2.0/24 2001:db8::/32");
-    change.proxy_protocol = ranges("198.51.100.7");
-    change.rate_limit = Some("600/m".parse().unwrap());
-    change
+    RouteClientsChange {
+        trusted_proxies: ranges("192.0.2.0/24 2001:db8::/32"),
+        proxy_protocol: ranges("198.51.100.7"),
+        rate_limit: Some("600/m".parse().unwrap()),
+        ..RouteClientsChange::default()
+    }
 }
 
 fn copies_change() -> CopiesChange {
@@ -340,8 +341,10 @@ fn copy_commands() -> Vec<Command> {
         HandOver,
         Recover(node),
     ];
-    let mut defaults = VolumeDefaultsChange::default();
-    defaults.replace_after_ms = Some(60_000);
+    let defaults = VolumeDefaultsChange {
+        replace_after_ms: Some(60_000),
+        ..VolumeDefaultsChange::default()
+    };
 
     let mut fill = Fill::default();
     (fill.volume, fill.name, fill.node) = (volume, "data@monday".to_owned(), NodeId(404));

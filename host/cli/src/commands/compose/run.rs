@@ -108,7 +108,7 @@ impl Run {
             }
         }
 
-        let (args, mut loaded, mut project) = self.task.load(outer)?;
+        let (args, loaded, mut project) = self.task.load(outer)?;
         if self.no_deps {
             let others = project
                 .services
@@ -161,7 +161,7 @@ impl Run {
         );
         let service = self.task.service_name(stack);
         let mut request = self.task.copy_request(client, stack, &service).await?;
-        request.settings.entrypoint = entrypoint;
+        request.change.settings.entrypoint = entrypoint;
 
         eprintln!("Using the deployed service {service}");
         self.task.run(client, request).await
@@ -212,8 +212,10 @@ impl Exec {
             );
 
             let mut request = self.task.copy_request(&client, &project, &service).await?;
-            (request.settings.entrypoint, request.settings.beside) =
-                (Some(Vec::new()), Some(task.id));
+            (
+                request.change.settings.entrypoint,
+                request.change.settings.beside,
+            ) = (Some(Vec::new()), Some(task.id));
             self.task.run(&client, request).await
         })
     }
@@ -282,7 +284,8 @@ impl Task {
             labels: labels(&loaded.name),
             foreground: true,
             console: true,
-            ..declare::request(loaded, &job, image, names).with_change(&change)
+            change,
+            ..declare::request(loaded, &job, image, names)
         }
     }
 
@@ -308,7 +311,7 @@ impl Task {
             env: self.variables(),
             ..CreateService::default()
         };
-        request.settings.workdir.clone_from(&self.workdir);
+        request.change.settings.workdir.clone_from(&self.workdir);
         Ok(request)
     }
 

@@ -239,13 +239,16 @@ impl Update {
                 .collect(),
             labels_rm: self.label_rm,
             force: self.force,
-            ..UpdateService::default().with_change(&change)
+            change,
+            ..UpdateService::default()
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use minicloud_core::spec::ServiceChange;
+
     use clap::Parser;
 
     use super::*;
@@ -335,22 +338,25 @@ mod tests {
             secrets_rm: vec!["old".into()],
             configs_add: vec![parse::file_use("settings").unwrap()],
             configs_rm: vec!["past".into()],
-            hostname: Some("h".into()),
             endpoint_mode: Some(EndpointMode::Dnsrr),
-            limit_memory_bytes: Some(0),
-            concurrency: Some(0),
-            request_timeout_ms: Some(0),
-            http_port: Some(81),
-            stop_grace_ms: Some(1_000),
+            change: ServiceChange {
+                hostname: Some("h".into()),
+                limit_memory_bytes: Some(0),
+                concurrency: Some(0),
+                request_timeout_ms: Some(0),
+                http_port: Some(81),
+                stop_grace_ms: Some(1_000),
+                ..ServiceChange::default()
+            },
             ..Default::default()
         };
-        expected.restart.condition = Some(minicloud_core::spec::RestartCondition::None);
-        expected.rollback.parallelism = Some(3);
-        expected.health.probe = Some(minicloud_core::spec::HealthProbe::Tcp { port: 6379 });
-        expected.replicas_max_per_node = Some(1);
+        expected.change.restart.condition = Some(minicloud_core::spec::RestartCondition::None);
+        expected.change.rollback.parallelism = Some(3);
+        expected.change.health.probe = Some(minicloud_core::spec::HealthProbe::Tcp { port: 6379 });
+        expected.change.replicas_max_per_node = Some(1);
         expected.placement_preferences_add = vec!["spread=node.labels.zone".into()];
         expected.placement_preferences_rm = vec!["spread=node.labels.rack".into()];
-        expected.update.order = Some(minicloud_core::spec::UpdateOrder::StartFirst);
+        expected.change.update.order = Some(minicloud_core::spec::UpdateOrder::StartFirst);
         assert_eq!(update, expected);
     }
 

@@ -74,10 +74,12 @@ pub struct Verify {
 
 impl CopyFlags {
     pub fn change(self) -> CopiesChange {
-        let mut change = CopiesChange::default();
-        change.copies = self.copies;
-        change.min_copies = self.min_copies;
-        change.spread = self.spread;
+        let mut change = CopiesChange {
+            copies: self.copies,
+            min_copies: self.min_copies,
+            spread: self.spread,
+            ..CopiesChange::default()
+        };
         change
     }
 }
@@ -100,9 +102,11 @@ impl Update {
 
 impl Recover {
     pub async fn run(self, client: &Client) -> anyhow::Result<()> {
-        let mut request = RecoverVolume::default();
-        request.accept_data_loss = self.accept_data_loss;
-        request.node = self.node;
+        let mut request = RecoverVolume {
+            accept_data_loss: self.accept_data_loss,
+            node: self.node,
+            ..RecoverVolume::default()
+        };
 
         warn(
             &client
@@ -117,8 +121,10 @@ impl Recover {
 
 impl Verify {
     pub async fn run(self, client: &Client) -> anyhow::Result<()> {
-        let mut request = VerifyVolume::default();
-        request.trust = self.trust;
+        let mut request = VerifyVolume {
+            trust: self.trust,
+            ..VerifyVolume::default()
+        };
         let result = client.verify_volume(&self.volume, &request).await?;
         if self.format == "json" {
             print_json(&result)?;

@@ -5,7 +5,7 @@
 
 use axum::http::Method;
 use minicloud_client::types::UpdateService;
-use minicloud_core::spec::ServiceSpec;
+use minicloud_core::spec::{ServiceChange, ServiceSpec};
 
 use super::super::Context;
 use super::super::error::ApiError;
@@ -85,11 +85,14 @@ impl Context {
         let harmless = UpdateService {
             version: request.version,
             replicas: request.replicas,
-            limit_memory_bytes: request.limit_memory_bytes,
-            limit_cpu_millis: request.limit_cpu_millis,
-            reserve_memory_bytes: request.reserve_memory_bytes,
-            reserve_cpu_millis: request.reserve_cpu_millis,
             force: request.force,
+            change: ServiceChange {
+                limit_memory_bytes: request.change.limit_memory_bytes,
+                limit_cpu_millis: request.change.limit_cpu_millis,
+                reserve_memory_bytes: request.change.reserve_memory_bytes,
+                reserve_cpu_millis: request.change.reserve_cpu_millis,
+                ..ServiceChange::default()
+            },
             ..UpdateService::default()
         };
         match self.restriction {

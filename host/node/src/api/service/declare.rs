@@ -157,7 +157,7 @@ pub async fn described_spec(
         ));
     }
     let ignored = egress_network::ignore_in_create(state, &mut request);
-    let has_no_rules = request.egress.rules.is_empty();
+    let has_no_rules = request.change.egress.rules.is_empty();
     let mut spec = spec::create(state, request, image, defaults)?;
     spec::check_version(state, &spec)?;
     // The answer "unchanged" would confirm guessed values.
