@@ -1,9 +1,11 @@
 //! The health check that a Dockerfile declares.
 use std::collections::BTreeMap;
 
+use minicloud_core::units::parse_duration_ms;
+
 use crate::health::{Health, health};
 use crate::limits::Budget;
-use crate::model::{At, HealthModel, Milliseconds, Test, milliseconds};
+use crate::model::{At, HealthModel, Milliseconds, Test};
 use crate::place::{Error, Place, Result};
 
 /// Translates the `HEALTHCHECK` of a Dockerfile. `test` has the form of a compose file. The durations and retries of
@@ -27,7 +29,7 @@ pub fn health_of_image(
     };
     let duration = |name: &str| {
         let parse = |text: &String| {
-            milliseconds(text)
+            parse_duration_ms(text)
                 .map(Milliseconds)
                 .map_err(|_| invalid(name))
         };

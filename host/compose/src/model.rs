@@ -31,7 +31,6 @@ pub use port::{ModeValue, PortModel, ProtocolValue};
 pub use service::*;
 pub use values::{
     Bytes, Cores, External, KeyValues, Milliseconds, Named, Ratio, StringOrList, Words,
-    milliseconds,
 };
 
 /// These keys describe a project. Several files are merged into one.

@@ -32,6 +32,7 @@ pub mod state;
 pub mod task;
 pub mod text;
 pub mod time;
+pub mod units;
 pub mod unsaved;
 pub mod upgrade;
 pub mod version;

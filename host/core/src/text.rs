@@ -6,9 +6,9 @@
 //! tasks get them byte for byte.
 use std::io::{self, Read};
 
+use crate::units::format_size;
+
 const MARK: char = '\u{feff}';
-const KIB: u64 = 1024;
-const MIB: u64 = 1024 * KIB;
 
 /// Reads all of `source`, and returns it as clean text.
 ///
@@ -21,7 +21,10 @@ pub fn read(source: impl Read, bytes_max: u64) -> io::Result<String> {
         .read_to_end(&mut bytes)?;
 
     if bytes.len() as u64 > bytes_max {
-        let message = format!("the file is larger than the limit of {}", size(bytes_max));
+        let message = format!(
+            "the file is larger than the limit of {}",
+            format_size(bytes_max)
+        );
         return Err(io::Error::new(io::ErrorKind::FileTooLarge, message));
     }
     decode(&bytes)
@@ -94,16 +97,6 @@ fn invalid(problem: &str) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, message)
 }
 
-fn size(bytes: u64) -> String {
-    if bytes.is_multiple_of(MIB) {
-        format!("{} MiB", bytes / MIB)
-    } else if bytes.is_multiple_of(KIB) {
-        format!("{} KiB", bytes / KIB)
-    } else {
-        format!("{bytes} bytes")
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -159,9 +152,9 @@ mod tests {
 
     #[test]
     fn a_file_past_the_limit_is_refused_instead_of_cut() {
-        assert_eq!(read(&[b'a'; 1024][..], KIB).unwrap().len(), 1025);
+        assert_eq!(read(&[b'a'; 1024][..], 1024).unwrap().len(), 1025);
 
-        let error = read(io::repeat(b'a'), KIB).unwrap_err();
+        let error = read(io::repeat(b'a'), 1024).unwrap_err();
         assert_eq!(
             error.to_string(),
             "the file is larger than the limit of 1 KiB"

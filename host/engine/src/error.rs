@@ -106,12 +106,3 @@ impl EngineError {
         }
     }
 }
-
-/// Formats a limit for a message, in the largest unit that is exact.
-pub fn bytes_text(bytes: u64) -> String {
-    match bytes {
-        _ if bytes.is_multiple_of(1 << 30) => format!("{} GiB", bytes >> 30),
-        _ if bytes.is_multiple_of(1 << 20) => format!("{} MiB", bytes >> 20),
-        _ => format!("{bytes} bytes"),
-    }
-}

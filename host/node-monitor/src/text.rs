@@ -56,13 +56,6 @@ pub fn span(duration: Duration) -> String {
     }
 }
 
-pub fn bytes(bytes: u64) -> String {
-    match bytes >> 30 {
-        0 => format!("{} MiB", number(bytes as f64 / f64::from(1 << 20))),
-        _ => format!("{} GiB", number(bytes as f64 / f64::from(1 << 30))),
-    }
-}
-
 /// Turns a message into a sentence.
 pub(crate) fn sentence(message: &str) -> String {
     let mut letters = message.trim_end_matches('.').chars();

@@ -7,12 +7,13 @@ use clap::{Args, Subcommand};
 use minicloud_client::Client;
 use minicloud_client::types::{Base64, CreateFile, FileDetail, FileSummary, UpdateFile};
 use minicloud_core::spec::FileKind;
+use minicloud_core::units::format_size;
 
 use crate::flags::names::Rm;
 use crate::flags::parse::{self, KeyValue};
 use crate::format::inspect::{Inspect, labels};
 use crate::format::list::{ListFlags, Listed};
-use crate::format::render::{ago, bytes, facts, milliseconds_now};
+use crate::format::render::{ago, facts, milliseconds_now};
 use crate::input::content;
 use crate::terminal::output::{say, warn};
 
@@ -185,7 +186,7 @@ fn pretty(file: &FileDetail, now_ms: u64) -> String {
         ("ID", summary.id.to_string()),
         ("Name", summary.name.clone()),
         ("Labels", labels(&summary.labels)),
-        ("Size", bytes(summary.size_bytes)),
+        ("Size", format_size(summary.size_bytes)),
         ("Services", file.services.join(", ")),
         ("Created", ago(summary.created_at_ms, now_ms)),
         ("Updated", ago(summary.updated_at_ms, now_ms)),
@@ -210,7 +211,7 @@ impl Listed for FileSummary {
         vec![
             self.id.to_string(),
             self.name.clone(),
-            bytes(self.size_bytes),
+            format_size(self.size_bytes),
             age(self.created_at_ms),
             age(self.updated_at_ms),
         ]

@@ -2,12 +2,13 @@
 use clap::{Args, Subcommand};
 use minicloud_client::Client;
 use minicloud_client::types::{ImageDetail, ImageSummary, TagImage};
+use minicloud_core::units::format_size;
 
 use crate::flags::names::each;
 use crate::format::inspect::InspectFlags;
 use crate::format::list::{ListFlags, Listed};
 use crate::format::render::image::{by_package, is_nameless, named_at, split};
-use crate::format::render::{bytes, facts, milliseconds_now};
+use crate::format::render::{facts, milliseconds_now};
 use crate::terminal::output::say;
 
 /// Length of a digest in the table in characters, including `sha256:`.
@@ -124,7 +125,7 @@ async fn prune(client: &Client) -> anyhow::Result<()> {
     for digest in &pruned.digests {
         say!("Deleted: {digest}");
     }
-    say!("Total reclaimed space: {}", bytes(pruned.bytes));
+    say!("Total reclaimed space: {}", format_size(pruned.bytes));
     Ok(())
 }
 
@@ -143,7 +144,7 @@ fn pretty(image: &ImageDetail, now_ms: u64) -> String {
         ("Name", summary.name.clone()),
         ("Digest", summary.digest.to_string()),
         ("Manifest", image.manifest.clone().unwrap_or_default()),
-        ("Size", bytes(summary.size)),
+        ("Size", format_size(summary.size)),
         ("Named", named_at(summary, now_ms)),
         ("Arguments", defaults.args.join(" ")),
         ("Environment", env.join(", ")),
@@ -169,7 +170,7 @@ impl Listed for ImageSummary {
             tag,
             digest,
             named_at(self, milliseconds_now()),
-            bytes(self.size),
+            format_size(self.size),
         ]
     }
 

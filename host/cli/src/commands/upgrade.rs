@@ -9,11 +9,11 @@ use futures::{StreamExt, stream};
 use minicloud_client::types::{ErrorKind, UpgradeProgress};
 use minicloud_client::{Client, ClientError};
 use minicloud_core::state::NodeStatus;
+use minicloud_core::units::format_size;
 use minicloud_core::upgrade::Phase;
 use minicloud_node_base::program_bundle;
 use tokio_util::io::ReaderStream;
 
-use crate::format::render::bytes;
 use crate::input::program::Source;
 use crate::terminal::interrupt::{Interrupted, interrupted};
 use crate::terminal::output::{say, warn};
@@ -100,7 +100,7 @@ async fn begin(client: &Client, path: &Path) -> anyhow::Result<UpgradeProgress> 
 
     // A request with a stream cannot be repeated, so this one finds a manager that works.
     client.upgrade_progress().await?;
-    eprintln!("Sending {} ({})", path.display(), bytes(size));
+    eprintln!("Sending {} ({})", path.display(), format_size(size));
     let pieces = stream::iter(binaries).flat_map(|(binary, _)| {
         ReaderStream::with_capacity(tokio::fs::File::from_std(binary.file), PIECE_BYTES)
     });

@@ -17,13 +17,14 @@ use clap::{Args, Subcommand};
 use futures::future::join_all;
 use minicloud_client::Client;
 use minicloud_client::types::{CreateVolume, VolumeDetail, VolumeSummary};
+use minicloud_core::units::format_size;
 use minicloud_node_base::data_dir::VOLUMES;
 
 use crate::flags::parse::{self, KeyValue};
 use crate::format::fields::{ListedVolume, With};
 use crate::format::inspect::{Inspect, labels};
 use crate::format::list::{ListFlags, Listed};
-use crate::format::render::{self, ago, bytes, facts, milliseconds_now};
+use crate::format::render::{self, ago, facts, milliseconds_now};
 use crate::local_node::connect;
 use crate::local_node::data_dir::Choice;
 use crate::runtime::block_on;
@@ -247,7 +248,9 @@ fn pretty(volume: &VolumeDetail, now_ms: u64) -> String {
 }
 
 fn size_limit(volume: &VolumeSummary) -> String {
-    volume.size_bytes.map_or_else(|| "none".to_owned(), bytes)
+    volume
+        .size_bytes
+        .map_or_else(|| "none".to_owned(), format_size)
 }
 
 impl Listed for ListedVolume {
@@ -268,7 +271,7 @@ impl Listed for ListedVolume {
                 .size_bytes
                 .and_then(|limit| used.saturating_mul(100).checked_div(limit));
             let share = share.map_or(String::new(), |percent| format!(" ({percent} %)"));
-            format!("{}{share}", bytes(used))
+            format!("{}{share}", format_size(used))
         });
 
         vec![

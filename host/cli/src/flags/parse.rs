@@ -3,7 +3,6 @@
 //! The error for an invalid value is one line with an example of a valid one.
 mod amount;
 mod availability;
-mod duration;
 mod file_use;
 mod health;
 mod key_value;
@@ -16,10 +15,10 @@ mod weight;
 use std::str::FromStr;
 
 use ipnet::Ipv4Net;
+pub use minicloud_core::units::{parse_duration_ms as duration_ms, parse_size as size};
 
-pub use amount::{cpu, ratio, size};
+pub use amount::{cpu, ratio};
 pub use availability::availability;
-pub use duration::duration_ms;
 pub use file_use::file_use;
 pub use health::health_http;
 pub use key_value::{EnvArg, KeyValue, env, env_file, key_value, resolve_env, scale};

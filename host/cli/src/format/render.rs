@@ -13,7 +13,7 @@ use crate::terminal::output::say;
 
 pub use crate::terminal::output::one_line;
 pub use text::{capitalised, shortened};
-pub use values::{ago, bytes, cores, duration, iso_time, milliseconds_now, ports};
+pub use values::{ago, cores, duration, iso_time, milliseconds_now, ports};
 
 /// The line for a setting that differs, below that of its service.
 pub fn difference(setting: &minicloud_client::types::SettingDifference) -> String {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use minicloud_core::units::{parse_duration_ms, parse_size};
 use serde::de::{self, Deserialize, Deserializer, MapAccess, SeqAccess, Visitor};
 
 /// `[A=1, B]` or `{A: 1, B: null}`. A name without a value has `None`.
@@ -216,78 +217,7 @@ macro_rules! from_text {
     )+};
 }
 
-from_text!(Milliseconds milliseconds, Bytes bytes, Cores cores, Ratio ratio);
-
-/// Units of a duration, in nanoseconds.
-const TIMES: [(&str, f64); 9] = [
-    ("ns", 1.0),
-    ("us", 1e3),
-    ("µs", 1e3),
-    ("ms", 1e6),
-    ("s", 1e9),
-    ("m", 60e9),
-    ("h", 3_600e9),
-    ("d", 86_400e9),
-    ("w", 604_800e9),
-];
-
-/// Reads a duration such as `1m30s`, in milliseconds.
-pub fn milliseconds(text: &str) -> Result<u64, String> {
-    let invalid = || format!("invalid duration '{text}': use for example 500ms, 10s or 1m30s");
-
-    let mut rest = text.trim();
-    if rest == "0" {
-        return Ok(0);
-    }
-    if rest.is_empty() {
-        return Err(invalid());
-    }
-
-    let mut nanoseconds = 0.0;
-    while !rest.is_empty() {
-        let digits = rest
-            .bytes()
-            .take_while(|c| c.is_ascii_digit() || *c == b'.')
-            .count();
-        let number: f64 = rest[..digits].parse().map_err(|_| invalid())?;
-        rest = &rest[digits..];
-
-        let letters = rest
-            .find(|c: char| !c.is_alphabetic())
-            .unwrap_or(rest.len());
-        let (_, unit) = TIMES
-            .iter()
-            .find(|(name, _)| *name == &rest[..letters])
-            .ok_or_else(invalid)?;
-        rest = &rest[letters..];
-
-        nanoseconds += number * unit;
-    }
-    Ok((nanoseconds / 1e6).round() as u64)
-}
-
-/// Reads a size such as `64m`, in bytes. As in Docker, units are powers of 1024.
-pub fn bytes(text: &str) -> Result<u64, String> {
-    let invalid =
-        || format!("invalid size '{text}': use a number with an optional unit, such as 64m or 2g");
-
-    let lower = text.trim().to_ascii_lowercase();
-    let split = lower
-        .find(|c: char| !(c.is_ascii_digit() || c == '.'))
-        .unwrap_or(lower.len());
-    let (number, unit) = lower.split_at(split);
-    let number: f64 = number.parse().map_err(|_| invalid())?;
-
-    let shift = match unit.trim() {
-        "" | "b" => 0,
-        "k" | "kb" | "kib" => 10,
-        "m" | "mb" | "mib" => 20,
-        "g" | "gb" | "gib" => 30,
-        "t" | "tb" | "tib" => 40,
-        _ => return Err(invalid()),
-    };
-    Ok((number * (1_u64 << shift) as f64) as u64)
-}
+from_text!(Milliseconds parse_duration_ms, Bytes parse_size, Cores cores, Ratio ratio);
 
 /// Reads a number from 0 to `max`, in thousandths.
 fn thousandths(text: &str, max: f64) -> Option<u32> {
@@ -313,40 +243,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn durations_sizes_cores_and_ratios() {
-        for (text, expected) in [
-            ("10s", 10_000),
-            ("1m30s", 90_000),
-            ("1.5s", 1_500),
-            ("500ms", 500),
-            ("2h", 7_200_000),
-            ("0", 0),
-            ("1h5m30s20ms", 3_930_020),
-        ] {
-            assert_eq!(milliseconds(text), Ok(expected), "{text}");
-        }
-
-        for text in ["", "10", "s", "ten seconds", "10 s", "1.2.3s", "-1s", "10x"] {
-            assert!(
-                milliseconds(text)
-                    .unwrap_err()
-                    .contains("for example 500ms"),
-                "{text}"
-            );
-        }
-
-        for (text, expected) in [
-            ("64m", 64 << 20),
-            ("1g", 1 << 30),
-            ("1.5k", 1_536),
-            ("512", 512),
-            ("2GB", 2 << 30),
-            ("300b", 300),
-        ] {
-            assert_eq!(bytes(text), Ok(expected), "{text}");
-        }
-        assert!(bytes("lots").is_err() && bytes("1x").is_err() && bytes("").is_err());
-
+    fn cores_and_ratios() {
         assert_eq!(
             (cores("0.5"), cores("2"), ratio("0.25")),
             (Ok(500), Ok(2_000), Ok(250))

@@ -2,8 +2,10 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use minicloud_core::units::parse_duration_ms;
+
 use super::Context;
-use crate::model::{At, BuildModel, ServiceModel, milliseconds};
+use crate::model::{At, BuildModel, ServiceModel};
 use crate::paths::is_remote;
 use crate::place::{Error, Place, Result};
 use crate::project::{Build, Pull, Source};
@@ -94,7 +96,7 @@ pub(super) fn pull(model: &ServiceModel) -> Result<Option<Pull>> {
         "" | "build" | "refresh" | "daily" | "weekly" => Ok(None),
         other => {
             let interval = other.strip_prefix("every_");
-            if interval.is_some_and(|interval| milliseconds(interval).is_ok()) {
+            if interval.is_some_and(|interval| parse_duration_ms(interval).is_ok()) {
                 return Ok(None);
             }
             let hint = hint_or_list(other, &KNOWN);

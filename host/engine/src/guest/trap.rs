@@ -3,11 +3,12 @@
 use std::fmt::{self, Display, Write};
 
 use minicloud_core::task::Exit;
+use minicloud_core::units::format_size;
 use wasmtime::WasmBacktrace;
 use wasmtime_wasi::I32Exit;
 
 use super::store::TaskContext;
-use crate::error::{EngineError, bytes_text};
+use crate::error::EngineError;
 use crate::limits::{TRAP_FRAMES_MAX, TRAP_TEXT_BYTES_MAX};
 use crate::memory::address_space::AddressSpaceFull;
 use crate::memory::budget::MemoryBudget;
@@ -40,7 +41,7 @@ pub fn message_of(error: &wasmtime::Error, budget: &MemoryBudget) -> String {
     if let Some(address_space) = budget.full_address_space() {
         format!("{cause}; its memory could not grow, because {address_space}")
     } else if budget.was_exhausted() {
-        let limit = bytes_text(budget.limit_bytes());
+        let limit = format_size(budget.limit_bytes());
         format!("{cause}; the task had reached its memory limit of {limit}")
     } else {
         cause.to_owned()

@@ -1,12 +1,13 @@
 //! The problems of nodes, and of the cluster as a whole.
 use minicloud_client::types::Explanation;
 use minicloud_core::state::{Availability, Node, NodeStatus};
+use minicloud_core::units::format_size;
 use minicloud_core::version::ClusterVersion;
 
 use super::{Finding, Kind, Situation};
 use crate::limits::{DISK_AMPLE_BYTES, DISK_FREE_PERCENT_MIN};
 use crate::report::Disk;
-use crate::text::{bytes, count, list, node_name, number, sentence};
+use crate::text::{count, list, node_name, number, sentence};
 
 impl Situation {
     pub(super) fn quorum(&self) -> Option<Finding> {
@@ -188,8 +189,8 @@ impl Situation {
                 "It uses {} of {}, and {} of {} of memory.",
                 number(load.cores),
                 count(node.description.cpu_millis as usize / 1_000, "core"),
-                bytes(load.report.usage.memory_bytes.unwrap_or(0)),
-                bytes(node.description.memory_bytes)
+                format_size(load.report.usage.memory_bytes.unwrap_or(0)),
+                format_size(node.description.memory_bytes)
             ));
         } else if node.is_ready() {
             sentences.push(match self.is_silent(node) {
@@ -245,8 +246,8 @@ fn of_bad_disk(node: &Node) -> Option<Finding> {
 fn of_disk(node: &str, disk: Disk) -> Option<Finding> {
     let space = format!(
         "{} of {} are free",
-        bytes(disk.free_bytes),
-        bytes(disk.total_bytes)
+        format_size(disk.free_bytes),
+        format_size(disk.total_bytes)
     );
     let advice = format!(
         "Free some space on {node}, for example with 'minicloud image prune', or enlarge its disk."

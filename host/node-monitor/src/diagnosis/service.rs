@@ -6,12 +6,13 @@ use minicloud_core::external;
 use minicloud_core::plan::missing_endpoint;
 use minicloud_core::state::{Service, Slot, Task, UpdateState};
 use minicloud_core::task::TaskState;
+use minicloud_core::units::format_size;
 use minicloud_core::version::ClusterVersion;
 
 use super::refusals::{Refusals, advice_for_egress};
 use super::{Finding, Kind, Situation};
 use crate::limits::{CRASH_RECOVERY, CRASH_WINDOW, MEMORY_PERCENT_MAX};
-use crate::text::{bytes, count, list, node_name, sentence};
+use crate::text::{count, list, node_name, sentence};
 
 /// The tasks of each slot that was not removed, the newest one last.
 type Slots<'a> = BTreeMap<Slot, Vec<&'a Task>>;
@@ -376,8 +377,8 @@ impl Situation {
                 Kind::Memory,
                 format!(
                     "A task of {name} uses {} of its {} of memory.",
-                    bytes(used),
-                    bytes(limit)
+                    format_size(used),
+                    format_size(limit)
                 ),
                 format!(
                     "Raise the limit with 'minicloud service update --limit-memory SIZE {name}'."

@@ -4,9 +4,9 @@ use clap::Args;
 use minicloud_backup::archive::{self, Packer};
 use minicloud_client::types::{BackupSummary, CreateBackup, Omission};
 use minicloud_client::{Client, ClientError, Download};
+use minicloud_core::units::format_size;
 
 use crate::backup::{Output, PassphraseArgs, Place, missing};
-use crate::format::render::bytes;
 use crate::terminal::interrupt::Signals;
 use crate::terminal::output::warn;
 
@@ -145,7 +145,7 @@ async fn copy(
 
 /// Reports on standard error, because the backup itself may be on standard output.
 fn report(written: &Written, place: &Place, wants_all_volumes: bool) {
-    let size = bytes(written.bytes);
+    let size = format_size(written.bytes);
     match place {
         Place::Standard => eprintln!("The backup is complete: {size}"),
         _ => eprintln!("Created the backup {place}: {size}"),

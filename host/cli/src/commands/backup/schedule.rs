@@ -7,11 +7,12 @@ use minicloud_client::Client;
 use minicloud_client::types::{BackupSchedule, Base64, SetBackupSchedule};
 use minicloud_core::automation::Calendar;
 use minicloud_core::time::Timestamp;
+use minicloud_core::units::format_size;
 
 use crate::backup::{PassphraseArgs, bucket};
 use crate::flags::parse;
 use crate::format::choice::TextOrJson;
-use crate::format::render::{bytes, duration, facts, milliseconds_now, print_json};
+use crate::format::render::{duration, facts, milliseconds_now, print_json};
 use crate::terminal::output::say;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
@@ -141,7 +142,7 @@ fn describe(status: &BackupSchedule, now: Timestamp) -> String {
             format!(
                 "{}, {}, {} ago",
                 last.url,
-                bytes(last.bytes),
+                format_size(last.bytes),
                 span(now.since(last.at))
             )
         });

@@ -2,8 +2,8 @@
 use minicloud_build::World;
 use minicloud_client::image::Reference;
 use minicloud_client::types::ImageSummary;
+use minicloud_core::units::format_size;
 
-use crate::format::render::bytes;
 use crate::format::render::image::by_package;
 
 /// The report for an imported image.
@@ -11,7 +11,7 @@ pub fn text(reference: &Reference, image: &ImageSummary, world: &World) -> Strin
     let mut lines = vec![format!(
         "{reference}  {}  {}",
         image.digest,
-        bytes(image.size)
+        format_size(image.size)
     )];
     lines.push(format!("  kind:     {}", kind(world)));
 

@@ -1,10 +1,11 @@
 //! `compose top`: shows the resource usage of the tasks of a project.
 use clap::Args;
 use minicloud_core::task::TaskUsage;
+use minicloud_core::units::format_size;
 
 use super::labels;
 use super::node::ProjectNode;
-use crate::format::render::{bytes, table};
+use crate::format::render::table;
 use crate::local_node::data_dir::Choice;
 use crate::project::load::ProjectArgs;
 use crate::runtime::block_on;
@@ -55,11 +56,11 @@ fn cells(name: String, usage: &TaskUsage) -> Vec<String> {
     vec![
         name,
         format!("{:.2} s", usage.cpu_us as f64 / 1e6),
-        bytes(usage.memory_bytes),
+        format_size(usage.memory_bytes),
         usage.requests.to_string(),
         usage.queued.to_string(),
         usage.connections.to_string(),
-        bytes(usage.received_bytes),
-        bytes(usage.sent_bytes),
+        format_size(usage.received_bytes),
+        format_size(usage.sent_bytes),
     ]
 }

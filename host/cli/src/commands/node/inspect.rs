@@ -2,10 +2,11 @@
 use clap::Args;
 use minicloud_client::Client;
 use minicloud_client::types::NodeDetail;
+use minicloud_core::units::format_size;
 
 use super::{availability_text, status_text};
 use crate::format::inspect::{InspectFlags, labels};
-use crate::format::render::{ago, bytes, cores, facts, milliseconds_now};
+use crate::format::render::{ago, cores, facts, milliseconds_now};
 
 #[derive(Args, Debug)]
 pub struct Inspect {
@@ -64,7 +65,7 @@ fn pretty(node: &NodeDetail, now_ms: u64) -> String {
         ),
         ("Tasks running", node.tasks_running.to_string()),
         ("Platform", format!("{} {}", machine.os, machine.arch)),
-        ("Memory", bytes(machine.memory_bytes)),
+        ("Memory", format_size(machine.memory_bytes)),
         ("CPUs", cores(machine.cpu_millis)),
         (
             "Disk",

@@ -4,9 +4,10 @@ use clap::Args;
 use minicloud_client::Client;
 use minicloud_core::preview::Allowance;
 use minicloud_core::spec::EgressRule;
+use minicloud_core::units::format_size;
 
 use crate::flags::parse;
-use crate::format::render::{bytes, cores, facts};
+use crate::format::render::{cores, facts};
 use crate::project::preview::supported;
 use crate::terminal::output::{say, warn};
 
@@ -103,7 +104,7 @@ impl Allow {
         let limits = format!(
             "{} of each service, with {} and {} CPU",
             new.replicas(),
-            bytes(new.memory_bytes()),
+            format_size(new.memory_bytes()),
             cores(new.cpu_millis())
         );
         let lines = [

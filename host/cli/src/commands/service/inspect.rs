@@ -7,14 +7,13 @@ use minicloud_core::spec::{
     ServiceMode, UpdateConfig, UpdateOrder,
 };
 use minicloud_core::state::UpdateProgress;
+use minicloud_core::units::format_size;
 
 use crate::flags::egress;
 use crate::format::fields::With;
 use crate::format::inspect::{InspectFlags, labels};
 use crate::format::render::service::mode;
-use crate::format::render::{
-    ago, bytes, cores, duration, facts, iso_time, milliseconds_now, ports,
-};
+use crate::format::render::{ago, cores, duration, facts, iso_time, milliseconds_now, ports};
 
 #[derive(Args, Debug)]
 pub struct Inspect {
@@ -133,11 +132,14 @@ fn pretty(service: &ServiceDetail, now_ms: u64) -> String {
             "Max per node",
             limit(task.placement.replicas_max_per_node, |max| max.to_string()),
         ),
-        ("Memory limit", limit(resources.limit_memory_bytes, bytes)),
+        (
+            "Memory limit",
+            limit(resources.limit_memory_bytes, format_size),
+        ),
         ("CPU limit", limit(resources.limit_cpu_millis, cores)),
         (
             "Memory reserved",
-            limit(resources.reserve_memory_bytes, bytes),
+            limit(resources.reserve_memory_bytes, format_size),
         ),
         ("CPU reserved", limit(resources.reserve_cpu_millis, cores)),
         ("HTTP port", task.http_port.to_string()),
@@ -248,7 +250,7 @@ fn completed_tasks(job: JobCount) -> String {
 fn mount(mount: &Mount) -> String {
     let suffix = if mount.read_only { " (read-only)" } else { "" };
     let size = match mount.size_bytes {
-        Some(size) => format!(" (at most {})", bytes(size)),
+        Some(size) => format!(" (at most {})", format_size(size)),
         None => String::new(),
     };
     let copies = match mount.copies {

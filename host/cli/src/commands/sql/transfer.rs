@@ -8,13 +8,13 @@ use http_body::Frame;
 use http_body_util::{BodyExt, Empty, StreamBody};
 use hyper::Method;
 use hyper::header::CONTENT_TYPE;
+use minicloud_core::units::format_size;
 use tokio_util::io::ReaderStream;
 
 use super::database::Database;
 use super::file::log_beside;
 use super::rows::Shape;
 use crate::backup::Place;
-use crate::format::render::bytes;
 use crate::terminal::interrupt::Signals;
 use crate::terminal::output;
 
@@ -95,7 +95,7 @@ pub async fn import(database: &Database, path: &Path) -> anyhow::Result<()> {
         .await?;
     eprintln!(
         "Imported {} into {}",
-        bytes(metadata.len()),
+        format_size(metadata.len()),
         database.service
     );
     Ok(())

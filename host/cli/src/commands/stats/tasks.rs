@@ -1,11 +1,12 @@
 //! Formats the statistics of tasks as a table and as JSON.
 use minicloud_core::id::{NodeId, TaskId};
 use minicloud_core::task::TaskUsage;
+use minicloud_core::units::format_size;
 use serde::Serialize;
 
 use super::rates::Rates;
 use super::sampler::Sample;
-use crate::format::render::{self, bytes};
+use crate::format::render;
 
 const COLUMNS: &[&str] = &[
     "NAME",
@@ -70,8 +71,8 @@ impl Row {
             rate(|rates| percent(rates.cpu_percent)),
             format!(
                 "{} / {}",
-                usage(|usage| bytes(usage.memory_bytes)),
-                bytes(self.memory_limit_bytes)
+                usage(|usage| format_size(usage.memory_bytes)),
+                format_size(self.memory_limit_bytes)
             ),
             self.memory_percent()
                 .map_or_else(|| UNKNOWN.to_owned(), percent),
@@ -86,7 +87,11 @@ impl Row {
 }
 
 fn in_and_out(received_bytes: u64, sent_bytes: u64) -> String {
-    format!("{} / {}", bytes(received_bytes), bytes(sent_bytes))
+    format!(
+        "{} / {}",
+        format_size(received_bytes),
+        format_size(sent_bytes)
+    )
 }
 
 pub fn rows(sample: &Sample) -> Vec<Row> {

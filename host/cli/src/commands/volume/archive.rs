@@ -11,10 +11,10 @@ use flate2::bufread::GzDecoder;
 use flate2::write::GzEncoder;
 use minicloud_client::types::{ExportVolume, ImportedFiles, VolumePath};
 use minicloud_client::{Client, Download};
+use minicloud_core::units::format_size;
 use tokio::sync::{mpsc, oneshot};
 
 use crate::backup::{GZIP_START, Output, Place};
-use crate::format::render::bytes;
 use crate::terminal::interrupt::Signals;
 use crate::terminal::output::{self, warn};
 
@@ -134,7 +134,7 @@ impl Import {
         eprintln!(
             "Imported {} {noun}, {}",
             imported.entries,
-            bytes(imported.size_bytes)
+            format_size(imported.size_bytes)
         );
         Ok(())
     }

@@ -5,13 +5,14 @@ use anyhow::{Context, bail};
 use clap::{Args, Subcommand};
 use minicloud_client::types::{SetVolumeBackup, VerifiedBackup, VerifyBackup};
 use minicloud_client::{Client, ClientError};
+use minicloud_core::units::format_size;
 use minicloud_core::version::ClusterVersion;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::backup::{PassphraseArgs, bucket};
 use crate::flags::parse;
 use crate::format::choice::TextOrJson;
-use crate::format::render::{bytes, iso_time, one_line, print_json};
+use crate::format::render::{iso_time, one_line, print_json};
 use crate::terminal::output::{say, warn};
 
 /// How long the command watches the first upload, so that it can report a problem of the node.
@@ -197,6 +198,6 @@ fn describe(url: &str, result: &VerifiedBackup) -> String {
         1 => "1 file differs from the volume".to_owned(),
         count => format!("{count} files differ from the volume"),
     };
-    let (size, at) = (bytes(result.bytes), iso_time(result.at_ms.0));
+    let (size, at) = (format_size(result.bytes), iso_time(result.at_ms.0));
     text + &format!("Restored {size} from {url}, as it was at {at}: {outcome}")
 }

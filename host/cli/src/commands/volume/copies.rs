@@ -4,10 +4,11 @@ use clap::Args;
 use minicloud_client::Client;
 use minicloud_client::types::{DamagedFile, RecoverVolume, VerifiedVolume, VerifyVolume};
 use minicloud_core::copies::CopiesChange;
+use minicloud_core::units::format_size;
 
 use super::backup::BackupFlags;
 use crate::flags::parse;
-use crate::format::render::{bytes, one_line, print_json, table};
+use crate::format::render::{one_line, print_json, table};
 use crate::terminal::output::{say, warn};
 
 #[derive(Args, Debug)]
@@ -168,7 +169,7 @@ fn print_verified(result: &VerifiedVolume) -> anyhow::Result<()> {
             repaired + undecided
         ),
     };
-    let (size, nodes) = (bytes(result.compared_bytes), result.nodes.join(", "));
+    let (size, nodes) = (format_size(result.compared_bytes), result.nodes.join(", "));
     say!("Compared {size} on {nodes}: {outcome}");
     Ok(())
 }

@@ -2,9 +2,10 @@
 use clap::Args;
 use minicloud_client::Client;
 use minicloud_client::types::{ListFiles, VolumeFile};
+use minicloud_core::units::format_size;
 
 use crate::format::list::{ListFlags, Listed};
-use crate::format::render::{ago, bytes, iso_time, milliseconds_now, one_line};
+use crate::format::render::{ago, iso_time, milliseconds_now, one_line};
 use crate::format::template::{Column, Field, Row};
 
 #[derive(Args, Debug)]
@@ -44,7 +45,7 @@ impl Listed for VolumeFile {
         let (path, size) = match (self.kind.as_str(), &self.target) {
             ("folder", _) => (format!("{}/", self.path), String::new()),
             (_, Some(target)) => (format!("{} -> {target}", self.path), String::new()),
-            (_, None) => (self.path.clone(), bytes(self.size_bytes)),
+            (_, None) => (self.path.clone(), format_size(self.size_bytes)),
         };
         vec![
             one_line(&path),

@@ -1,30 +1,4 @@
-//! Parses amounts of memory and CPU: `64m`, `1GiB`, `0.5`.
-
-/// Parses a size in bytes. As in Docker, units are powers of 1024, with or without `i` and `B`.
-pub fn size(text: &str) -> Result<u64, String> {
-    let invalid = || format!("invalid size '{text}': use for example 64m, 1.5g or 1GiB");
-    let split = text
-        .find(|c: char| !c.is_ascii_digit() && c != '.')
-        .unwrap_or(text.len());
-    let (number, unit) = text.split_at(split);
-    let exponent = match unit.trim_start().to_ascii_lowercase().as_str() {
-        "" | "b" => 0,
-        "k" | "kb" | "kib" => 1,
-        "m" | "mb" | "mib" => 2,
-        "g" | "gb" | "gib" => 3,
-        "t" | "tb" | "tib" => 4,
-        _ => return Err(invalid()),
-    };
-
-    let number: f64 = number.parse().map_err(|_| invalid())?;
-    let bytes = number * 1024f64.powi(exponent);
-    if bytes >= i64::MAX as f64 {
-        return Err(format!(
-            "size '{text}' is too large: use for example 64m, 1.5g or 1GiB"
-        ));
-    }
-    Ok(bytes as u64)
-}
+//! Parses numbers of cores and ratios, such as `0.5`.
 
 /// Parses a number of CPU cores into thousandths of a core. 0 means no limit.
 pub fn cpu(text: &str) -> Result<u32, String> {
@@ -61,40 +35,6 @@ fn decimal(text: &str) -> Option<f64> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn sizes_are_powers_of_1024() {
-        for (text, bytes) in [
-            ("0", 0),
-            ("100", 100),
-            ("100b", 100),
-            ("64k", 64 << 10),
-            ("64m", 64 << 20),
-            ("64M", 64 << 20),
-            ("64MB", 64 << 20),
-            ("64 MiB", 64 << 20),
-            ("1GiB", 1 << 30),
-            ("1.5g", 3 << 29),
-            ("2t", 2 << 40),
-        ] {
-            assert_eq!(size(text), Ok(bytes), "{text}");
-        }
-    }
-
-    #[test]
-    fn invalid_sizes_are_explained() {
-        for text in [
-            "", "m", "-1m", "1.2.3m", "64q", "64mm", "m64", "1e3", "ten", ".",
-        ] {
-            assert_eq!(
-                size(text),
-                Err(format!(
-                    "invalid size '{text}': use for example 64m, 1.5g or 1GiB"
-                ))
-            );
-        }
-        assert!(size("99999999999t").unwrap_err().contains("is too large"));
-    }
 
     #[test]
     fn cores_are_parsed_into_thousandths() {

@@ -1,4 +1,4 @@
-//! Formats times, sizes and ports for people.
+//! Formats times, cores and ports for people.
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use minicloud_core::spec::{Protocol, PublishMode, PublishedPort};
@@ -45,24 +45,6 @@ pub fn iso_time(at_ms: u64) -> String {
         .ok()
         .and_then(|at| jiff::Timestamp::from_millisecond(at).ok());
     at.map_or_else(|| at_ms.to_string(), |at| format!("{at:.3}"))
-}
-
-/// Formats a size as `64 MiB`.
-pub fn bytes(bytes: u64) -> String {
-    const UNITS: [&str; 5] = ["B", "KiB", "MiB", "GiB", "TiB"];
-    let mut unit = 0;
-    let mut value = bytes as f64;
-    while value >= 1024.0 && unit + 1 < UNITS.len() {
-        value /= 1024.0;
-        unit += 1;
-    }
-
-    let text = format!("{value:.1}");
-    format!(
-        "{} {}",
-        text.strip_suffix(".0").unwrap_or(&text),
-        UNITS[unit]
-    )
 }
 
 /// Formats thousandths of a CPU core as cores.
@@ -127,10 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn sizes_and_times_are_formatted() {
-        assert_eq!(bytes(0), "0 B");
-        assert_eq!(bytes(1_536), "1.5 KiB");
-        assert_eq!(bytes(64 << 20), "64 MiB");
+    fn cores_and_times_are_formatted() {
         assert_eq!(cores(1_500), "1.5");
         assert_eq!(iso_time(86_400_005), "1970-01-02T00:00:00.005Z");
     }

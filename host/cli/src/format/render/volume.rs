@@ -2,8 +2,9 @@
 use std::time::Duration;
 
 use minicloud_client::types::{DeletedVolume, VolumeBackup, VolumeCopy, VolumeDetail};
+use minicloud_core::units::format_size;
 
-use super::{ago, bytes, duration, iso_time, table};
+use super::{ago, duration, iso_time, table};
 
 const COLUMNS: [&str; 5] = ["VOLUME", "NODE", "STATE", "BEHIND", "PROBLEM"];
 
@@ -48,7 +49,7 @@ fn cells(copy: &VolumeCopy, now_ms: u64) -> Vec<String> {
     };
     let behind = match copy.behind_since_ms {
         Some(since) => format!("since {}", ago(since, now_ms)),
-        None => copy.behind_bytes.map(bytes).unwrap_or_default(),
+        None => copy.behind_bytes.map(format_size).unwrap_or_default(),
     };
     let problem = copy.problem.clone().unwrap_or_default();
     vec![copy.node.clone(), state, behind, problem]

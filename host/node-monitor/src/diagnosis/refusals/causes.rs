@@ -1,11 +1,12 @@
 //! What to say about each cause of a refusal, and what to do about it.
 use minicloud_core::spec::Mount;
 use minicloud_core::state::Service;
+use minicloud_core::units::format_size;
 use minicloud_net::monitor::Cause;
 
 use super::{Account, Case, Situation, advice_for_egress};
 use crate::diagnosis::service::advice_without_tasks;
-use crate::text::{bytes, list, node_name, printable, sentence};
+use crate::text::{list, node_name, printable, sentence};
 
 impl Situation {
     pub(super) fn account_of_service(&self, service: &Service, case: &Case<'_>) -> Account {
@@ -142,7 +143,7 @@ impl Situation {
             .state
             .volume_named(source)
             .and_then(|volume| volume.size_bytes);
-        let size = size.map_or(String::new(), |size| format!(" of {}", bytes(size)));
+        let size = size.map_or(String::new(), |size| format!(" of {}", format_size(size)));
         Account::new(
             format!(
                 "{name} could not write, because volume {source} had reached its size limit{size}"

@@ -8,7 +8,8 @@ use minicloud_core::event::{Event, Subject};
 use minicloud_core::id::{NodeId, VolumeId};
 use minicloud_core::state::{ClusterState, Volume};
 use minicloud_core::time::Timestamp;
-use minicloud_node_monitor::text::{bytes, span};
+use minicloud_core::units::format_size;
+use minicloud_node_monitor::text::span;
 use minicloud_node_volumes::FollowerStatus;
 use tokio::time::sleep;
 
@@ -108,8 +109,8 @@ impl Reported {
                 node: node_name(state, Some(node)),
                 detail: format!(
                     "{percent} % of {} compared, {} sent; behind for {}",
-                    bytes(total_bytes),
-                    bytes(status.repair_traffic_bytes),
+                    format_size(total_bytes),
+                    format_size(status.repair_traffic_bytes),
                     span(now.since(since))
                 ),
             })

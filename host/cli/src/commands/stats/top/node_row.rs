@@ -3,13 +3,13 @@ use std::time::Duration;
 
 use minicloud_client::types::NodeStats;
 use minicloud_core::state::NodeStatus;
+use minicloud_core::units::format_size;
 use serde::Serialize;
 
 use crate::commands::stats::fields;
 use crate::commands::stats::rates::Rates;
 use crate::commands::stats::sampler::Sample;
 use crate::commands::stats::tasks::{Row, UNKNOWN, percent};
-use crate::format::render::bytes;
 use crate::format::template::{self, Column, Field};
 
 pub(super) const COLUMNS: &[&str] = &[
@@ -100,14 +100,18 @@ pub(super) fn cells(row: &NodeRow) -> Vec<String> {
         row.cpu_percent.map_or_else(|| UNKNOWN.to_owned(), percent),
         format!(
             "{} / {}",
-            usage.memory_bytes.map_or_else(|| UNKNOWN.to_owned(), bytes),
-            bytes(node.memory_total_bytes)
+            usage
+                .memory_bytes
+                .map_or_else(|| UNKNOWN.to_owned(), format_size),
+            format_size(node.memory_total_bytes)
         ),
         node.tasks_running.to_string(),
         rate(format!("{:.1}", row.tasks_rates.requests_per_second)),
         row.connections.to_string(),
-        rate(bytes(row.tasks_rates.received_bytes_per_second as u64)),
-        rate(bytes(row.tasks_rates.sent_bytes_per_second as u64)),
+        rate(format_size(
+            row.tasks_rates.received_bytes_per_second as u64,
+        )),
+        rate(format_size(row.tasks_rates.sent_bytes_per_second as u64)),
         usage
             .open_files
             .map_or_else(|| UNKNOWN.to_owned(), |files| files.to_string()),

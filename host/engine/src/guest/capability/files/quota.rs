@@ -5,6 +5,7 @@ use std::sync::{Arc, Once};
 use std::time::Instant;
 
 use minicloud_core::task::LogStream;
+use minicloud_core::units::format_size;
 use minicloud_mount::{Grant, Limit, NoRoom};
 use minicloud_net::TaskNet;
 use minicloud_net::monitor::{Cause, Refusals};
@@ -12,7 +13,6 @@ use parking_lot::Mutex;
 
 use super::tree::FileError;
 use super::{ROOT_FOLDER, unsaved};
-use crate::error::bytes_text;
 use crate::spec::{HostMount, LogSink, RunSpec};
 
 /// The space of one volume. All instances of a task share it.
@@ -79,11 +79,11 @@ impl Quota {
         let problem = match reason {
             NoRoom::Full if self.target == "/" => format!(
                 "has reached its size limit of {}; remove files, or mount a volume for them",
-                bytes_text(self.limit.bytes())
+                format_size(self.limit.bytes())
             ),
             NoRoom::Full => format!(
                 "has reached its size limit of {}; remove files, or mount it with a larger 'size='",
-                bytes_text(self.limit.bytes())
+                format_size(self.limit.bytes())
             ),
             other => other.to_string(),
         };
