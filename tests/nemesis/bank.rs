@@ -9,8 +9,8 @@ use redis::Commands;
 use rustix::process::{Signal, kill_process};
 
 use super::testbed::join;
-use crate::copies::client::{LineClient, PORT};
-use crate::copies::lost_disks::{empty_volumes, put_back, take_image};
+use crate::run::copies::client::{LineClient, PORT};
+use crate::run::copies::lost_disks::{empty_volumes, put_back, take_image};
 use crate::support::machines::Machines;
 use crate::support::{Cluster, Node, guest, quote, wait_for, wait_until};
 

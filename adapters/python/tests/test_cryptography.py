@@ -1,4 +1,4 @@
-"""What stops the compilation of cryptography. `tests/e2e/applications/cryptography.rs` tests its result."""
+"""What stops the compilation of cryptography. `tests/e2e/write/applications/cryptography.rs` tests its result."""
 
 import hashlib
 import json

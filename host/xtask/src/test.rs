@@ -23,9 +23,9 @@ const END_TO_END: &str = "e2e";
 /// The tests on clusters that depend on how long a request takes, which tests that compile beside them would distort.
 /// They run first, one for each core.
 const TIMED: [&str; 3] = [
-    "automation::autoscale::",
-    "watching::browser::",
-    "watching::why::",
+    "run::automation::autoscale::",
+    "watch::browser::",
+    "watch::why::",
 ];
 /// Names the binary for the tests on clusters.
 const PROGRAM_VARIABLE: &str = "MINICLOUD_TEST_PROGRAM";

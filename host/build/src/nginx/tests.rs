@@ -1,4 +1,4 @@
-//! What stops the build of a site with nginx. `tests/e2e/nginx.rs` compares the answers with those of nginx.
+//! What stops the build of a site with nginx. `tests/e2e/write/nginx.rs` compares the answers with those of nginx.
 use std::fs;
 
 use crate::{Options, Start, plan};

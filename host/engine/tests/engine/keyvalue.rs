@@ -1,5 +1,5 @@
 //! Tests of `wasi:keyvalue` with the bundled Redis and with a hostile server, and of `wasi:logging`.
-//! `tests/e2e/keyvalue.rs` uses redis-server.
+//! `tests/e2e/write/keyvalue.rs` uses redis-server.
 use std::collections::BTreeSet;
 
 use futures::future::join_all;

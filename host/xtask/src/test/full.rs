@@ -10,7 +10,7 @@ use crate::test_programs::{self, Shown, TestProgram};
 use crate::{docs, lints, platforms, sim};
 
 /// The tests with bad input, which need the assertions and overflow checks of the development build.
-const WITH_ASSERTIONS: [&str; 2] = ["damage::", "hostile::"];
+const WITH_ASSERTIONS: [&str; 2] = ["operate::invalid_input::", "run::hostile::"];
 const IGNORED: [&str; 3] = ["--ignored", "--skip", "write_the_files"];
 
 struct Programs {
