@@ -1,5 +1,6 @@
 //! Reads the keys for autoscaling, schedules and watched updates.
-use minicloud_core::automation::{Automation, AutomationChange, Overlap};
+
+use minicloud_core::spec::{Automation, AutomationChange, Overlap};
 
 use crate::model::{At, MinicloudModel, OverlapValue};
 use crate::place::{Error, Result};

@@ -1,13 +1,11 @@
 //! The certificates of HTTP routes, as the state contains them.
 //!
-//! `schedule` decides which host needs a certificate and when, and `failure` decides when to try
+//! `plan::certificates` decides which host needs a certificate and when, and `failure` decides when to try
 //! again. `renewal` has the times that an ACME server suggests. Nothing here parses a certificate or
 //! decrypts a key; the managers do that.
 mod acme;
 mod failure;
-mod previews;
 mod renewal;
-mod schedule;
 
 use std::time::Duration;
 
@@ -19,9 +17,7 @@ use crate::time::Timestamp;
 
 pub use acme::{Acme, AcmeAccount, AcmeChange, AcmeSettings, Challenge, ChallengeKind, Order};
 pub use failure::{Cause, Failure};
-pub use previews::exceeds_preview_budget;
-pub use renewal::{Renewal, RenewalAnswer, RenewalChecks, renewal_checks};
-pub use schedule::{Obstacle, Schedule, Step, needed_at, obstacle, schedule, schedule_replacing};
+pub use renewal::{Renewal, RenewalAnswer};
 
 /// The domains that the public DNS never contains (RFC 6761, 6762 and 8375, and ICANN for `internal`).
 pub const LOCAL_DOMAINS: [&str; 7] = [
@@ -185,6 +181,6 @@ pub fn checksum(keys: impl Iterator<Item = FileId>) -> u64 {
 
 /// Returns the end of a delay. One far beyond its maximum was stored while a clock was ahead, and counts
 /// as over. It could otherwise outlast the certificates.
-fn plausible(end: Timestamp, now: Timestamp, delay_max: Duration) -> Timestamp {
+pub(crate) fn plausible(end: Timestamp, now: Timestamp, delay_max: Duration) -> Timestamp {
     if end > now + delay_max * 2 { now } else { end }
 }

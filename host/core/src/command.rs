@@ -3,6 +3,8 @@
 //!
 //! `state::ClusterState::apply` executes them. A command contains every decision: ids, addresses
 //! and times are chosen before the command is proposed.
+mod nested;
+
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -10,7 +12,6 @@ use std::sync::Arc;
 use ipnet::Ipv4Net;
 use serde::{Deserialize, Serialize};
 
-use crate::access::AccessCommand;
 use crate::automation::{AutomationCommand, RunsChange};
 use crate::certificate::CertificateChange;
 use crate::copies::{CopiesCommand, Proposal};
@@ -27,6 +28,7 @@ use crate::task::{TaskState, TaskStatus};
 use crate::time::Timestamp;
 use crate::upgrade::Upgrade;
 use crate::version::ClusterVersion;
+pub use nested::AccessCommand;
 
 /// An entry of the log.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

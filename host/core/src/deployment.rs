@@ -18,8 +18,6 @@ mod step;
 
 use serde::{Deserialize, Serialize};
 
-use crate::automation::AutomationCommand;
-use crate::command::Command;
 use crate::id::{DeploymentId, Index};
 use crate::spec::{FileKind, ServiceSpec};
 use crate::time::Timestamp;
@@ -167,12 +165,6 @@ pub enum DeploymentCommand {
     Cancel { id: DeploymentId, user: String },
     /// Removes the history of a stack, including a deployment that has not ended.
     Forget { stack: String },
-}
-
-impl From<DeploymentCommand> for Command {
-    fn from(command: DeploymentCommand) -> Command {
-        Command::Automate(AutomationCommand::Deploy(Box::new(command)))
-    }
 }
 
 impl DeploymentKind {

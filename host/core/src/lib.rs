@@ -2,10 +2,16 @@
 //! that decides what to do next.
 //!
 //! Nothing here reads a clock, a random source, a file or a socket. Time, randomness and ids are
-//! arguments, and timers are results. The modules depend on each other in this direction: `id,
-//! time, limits <- spec, copies <- command <- state <- { plan, view, check, event }`. The agent of a node
-//! uses `task`, and the virtual network uses `names`, `balance`, `egress` and `http_table`.
+//! arguments, and timers are results. A module uses only those below it, which `host/xtask/tests/layers.rs` checks:
+//!
+//! ```text
+//! plan      what follows from a state: plan, view, event, and the tables for the network
+//! checks    whether a user may give a command, and whether a state is sound: permission, audit, check, unsaved
+//! state     the rows, and `apply`, which executes a command
+//! types     command, and what the state stores: spec, access, automation, copies, deployment and others
+//! ```
 pub mod access;
+mod audit;
 pub mod automation;
 pub mod balance;
 pub mod certificate;
@@ -25,6 +31,7 @@ pub mod limits;
 pub mod monitoring;
 pub mod names;
 pub mod pem;
+mod permission;
 pub mod plan;
 pub mod preview;
 pub mod spec;

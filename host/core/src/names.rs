@@ -7,11 +7,9 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use crate::id::NetworkId;
-use crate::spec::EndpointMode;
+use crate::spec::{EndpointMode, ZONE};
 use crate::view::{NetworkRoute, Routes, ServiceRoute};
 
-/// The optional last label of a name.
-pub const ZONE: &str = "minicloud";
 /// The beginning of a name that resolves to the tasks of a service instead of its virtual IP.
 const ALL_TASKS: &str = "tasks.";
 

@@ -13,6 +13,8 @@ use crate::state::{ClusterState, Service};
 use crate::time::{LeaderClock, Timestamp};
 
 mod allocator;
+mod autoscaler;
+pub mod certificates;
 mod compiled;
 mod copies;
 mod draft;
@@ -28,7 +30,9 @@ mod scope;
 mod slots;
 mod standby;
 mod update;
+pub mod upgrade;
 
+pub use autoscaler::{Autoscaler, Sample};
 use draft::Draft;
 pub use planner::Planner;
 pub use rebalance::{Move, moves};

@@ -20,8 +20,6 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::automation::AutomationCommand;
-use crate::command::{Command, Rejection};
 use crate::deployment::{Deployment, DeploymentFailure};
 use crate::id::{DeploymentId, FileId, Index, NetworkId, PreviewId};
 use crate::limits::{PREVIEW_DISK_RESERVED_BYTES_MAX, PREVIEW_NAME_CHARS_MAX};
@@ -37,7 +35,7 @@ pub fn disk_reserve(total_bytes: u64) -> u64 {
 }
 
 /// Checks the name that a user gives to a preview.
-pub fn check_name(name: &str) -> Result<(), Rejection> {
+pub fn check_name(name: &str) -> Result<(), String> {
     let is_allowed = |c: u8| c.is_ascii_lowercase() || c.is_ascii_digit() || c == b'-';
     if (1..=PREVIEW_NAME_CHARS_MAX).contains(&name.len())
         && name.bytes().all(is_allowed)
@@ -47,10 +45,10 @@ pub fn check_name(name: &str) -> Result<(), Rejection> {
         return Ok(());
     }
 
-    Err(Rejection::Invalid(format!(
+    Err(format!(
         "invalid name '{:.100}' for a preview: use at most {PREVIEW_NAME_CHARS_MAX} lowercase letters, digits and single hyphens, such as pr-42",
         name.escape_debug().to_string()
-    )))
+    ))
 }
 
 /// The label of a volume that the leader clones for a preview. Its value is the id of the preview.
@@ -174,12 +172,6 @@ pub enum PreviewStep {
     /// The scrub has succeeded. Its databases must drop what it has deleted, and then the preview advances.
     Compact,
     Advance,
-}
-
-impl From<PreviewCommand> for Command {
-    fn from(command: PreviewCommand) -> Command {
-        Command::Automate(AutomationCommand::Preview(Box::new(command)))
-    }
 }
 
 impl Preview {

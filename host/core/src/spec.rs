@@ -1,5 +1,6 @@
 //! The specifications that users declare: services, networks, volumes, secrets and configs. This
 //! module also describes nodes. Every new field needs a default value.
+mod automation;
 mod bucket;
 mod change;
 mod constraint;
@@ -28,9 +29,9 @@ use std::collections::BTreeMap;
 use ipnet::Ipv4Net;
 use serde::{Deserialize, Serialize};
 
-use crate::automation::Automation;
 use crate::id::{NetworkId, NodeId};
 
+pub use automation::{Automation, AutomationChange, Autoscale, Calendar, Overlap, Schedule};
 pub use bucket::{Bucket, BucketSpec, ParseBucketError, RedisUrl};
 pub use change::{HealthChange, RestartChange, ServiceChange, UpdateConfigChange};
 pub use constraint::{Constraint, ConstraintKey, ParseConstraintError};
@@ -51,7 +52,12 @@ pub use route_clients::{AddressRange, RateLimit, RouteClients, RouteClientsChang
 pub use route_rules::{RouteAccess, RouteRules, RouteUser};
 pub use sticky_cookie::StickyCookie;
 pub use task::{HTTP_PORT_DEFAULT, Resources, RestartCondition, RestartPolicy, TaskTemplate};
-pub use update::{FailureAction, UpdateConfig, UpdateOrder, UpdateProgress, UpdateState};
+pub use update::{
+    FailureAction, ProvenVersion, UpdateConfig, UpdateOrder, UpdateProgress, UpdateState,
+};
+
+/// The optional last label of the name of a service in DNS.
+pub const ZONE: &str = "minicloud";
 
 /// Labels as key-value pairs, sorted by key.
 pub type Labels = BTreeMap<String, String>;

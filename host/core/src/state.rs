@@ -9,7 +9,7 @@ use std::sync::Arc;
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
 
-use crate::access::User;
+use crate::access::{Session, User};
 use crate::certificate::Certificate;
 use crate::command::{Applied, Command, Outcome, Rejection, Request};
 use crate::deployment::Deployment;
@@ -17,7 +17,6 @@ use crate::id::{
     CertificateId, DeploymentId, FileId, Index, NetworkId, NodeId, RequestKey, ServiceId,
     SessionId, TaskId, UserId, VolumeId,
 };
-use crate::monitoring::Session;
 use crate::time::Timestamp;
 
 mod access;
@@ -50,6 +49,7 @@ mod runs;
 mod service;
 mod session;
 mod sso;
+mod stacks;
 mod task;
 mod template;
 mod upgrade;
@@ -69,7 +69,9 @@ pub(crate) use lookup::Holder;
 pub use network::{EGRESS, INGRESS, Network};
 pub use node::Node;
 pub use row::{Row, RowKey};
-pub use service::{ProvenVersion, Service};
+pub use service::Service;
+pub(crate) use stacks::Owners;
+pub use stacks::{Object, StackConflict};
 pub use task::Task;
 pub use template::SharedTemplate;
 pub use template::TooLong;
@@ -102,7 +104,7 @@ pub struct ClusterState {
     pub(crate) previews: preview::Previews,
     pub(crate) sso: Option<Arc<crate::access::Sso>>,
     pub(crate) audit: access::AuditLog,
-    pub(crate) owners: crate::access::Owners,
+    pub(crate) owners: crate::state::Owners,
     /// Lookup tables that are derived from the rows and never stored.
     pub(crate) lookup: lookup::Lookup,
 }

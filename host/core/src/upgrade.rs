@@ -11,7 +11,6 @@
 //!
 //! The leader asks each node for its [`ProgramStatus`], and calls [`next`]. All progress is in the state or
 //! on the disks of the nodes, so any leader can continue.
-mod plan;
 
 use std::collections::BTreeSet;
 
@@ -20,8 +19,6 @@ use serde::{Deserialize, Serialize};
 use crate::id::{Index, NodeId};
 use crate::spec::{Availability, Digest};
 use crate::time::Timestamp;
-
-pub use plan::{Action, next};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Upgrade {

@@ -3,6 +3,10 @@ use std::time::Duration;
 
 use minicloud_core::certificate::*;
 use minicloud_core::command::{Command, Outcome, Rejection};
+use minicloud_core::plan::certificates::{
+    RenewalChecks, Schedule, Step, exceeds_preview_budget, renewal_checks, schedule,
+    schedule_replacing,
+};
 use minicloud_core::preview::{PreviewCommand, PreviewUpdate};
 use minicloud_core::spec::*;
 use minicloud_core::time::Timestamp;
@@ -415,8 +419,10 @@ fn what_is_new_in_version_0_4_waits_for_it() {
         RenewalChecks::default()
     );
 
-    let mut change = RouteClientsChange::default();
-    change.rate_limit = Some("5/s".parse().unwrap());
+    let change = RouteClientsChange {
+        rate_limit: Some("5/s".parse().unwrap()),
+        ..RouteClientsChange::default()
+    };
     let command = Command::UpdateRouteClients(change);
     let refused = world.apply(command.clone());
     assert!(matches!(refused, Err(Rejection::Conflict(_))));

@@ -2,12 +2,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use minicloud_core::automation::{AutomationCommand, Overlap, Schedule};
+use minicloud_core::automation::AutomationCommand;
 use minicloud_core::command::{Change, Command};
 use minicloud_core::id::{ServiceId, TaskId};
 use minicloud_core::limits;
 use minicloud_core::plan::plan;
-use minicloud_core::spec::*;
+use minicloud_core::spec::{Overlap, Schedule, *};
 use minicloud_core::state::{
     Availability, ClusterState, Node, NodeDescription, Row, Service, Task,
 };

@@ -6,8 +6,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use minicloud_core::automation::Automation;
 use minicloud_core::id::{Index, TaskId};
+use minicloud_core::spec::Automation;
 use minicloud_core::state::{ClusterState, Service};
 use minicloud_net::monitor::{BUCKET_BOUNDS_US, Counts};
 

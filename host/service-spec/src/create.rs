@@ -3,10 +3,9 @@
 //! The handlers that create, declare and check services call it.
 use minicloud_client::image::ImageDefaults;
 use minicloud_client::types::CreateService;
-use minicloud_core::automation::Automation;
 use minicloud_core::spec::{
-    Egress, EgressRule, FileKind, Image, Mount, MountKind, Placement, ServiceSpec, TaskTemplate,
-    UpdateConfig,
+    Automation, Egress, EgressRule, FileKind, Image, Mount, MountKind, Placement, ServiceSpec,
+    TaskTemplate, UpdateConfig,
 };
 use minicloud_core::state::ClusterState;
 use minicloud_core::version::ClusterVersion;

@@ -3,11 +3,10 @@
 //! `compose exec` and `compose run` ask for it. The settings come from the cluster, because the files of the user
 //! describe neither a deployed stack nor a preview.
 use minicloud_client::types::CreateService;
-use minicloud_core::automation::Automation;
 use minicloud_core::deployment::STACK_LABEL;
 use minicloud_core::id::TaskId;
 use minicloud_core::spec::{
-    Placement, RestartCondition, ServiceMode, ServiceSpec, TaskTemplate, UpdateConfig,
+    Automation, Placement, RestartCondition, ServiceMode, ServiceSpec, TaskTemplate, UpdateConfig,
 };
 use minicloud_core::state::{ClusterState, Service};
 

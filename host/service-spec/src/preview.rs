@@ -10,7 +10,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use minicloud_client::image::ImageDefaults;
 use minicloud_client::types::CreateService;
-use minicloud_core::automation::Automation;
 use minicloud_core::deployment::STACK_LABEL;
 use minicloud_core::id::{FileId, NetworkId};
 use minicloud_core::limits::{
@@ -18,8 +17,8 @@ use minicloud_core::limits::{
 };
 use minicloud_core::preview::{Allowance, Preview};
 use minicloud_core::spec::{
-    EgressRule, FILE_MODE_DEFAULT, FileKind, FileReference, Image, Labels, MountKind, ServiceMode,
-    ServiceSpec,
+    Automation, EgressRule, FILE_MODE_DEFAULT, FileKind, FileReference, Image, Labels, MountKind,
+    ServiceMode, ServiceSpec,
 };
 
 use crate::{SpecError, detached_spec};

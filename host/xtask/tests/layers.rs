@@ -114,6 +114,33 @@ const PACKAGES: &[(&str, &[&str])] = &[
 /// Modules from top to bottom. A module may use itself and those of lower layers.
 type Layers = &'static [&'static [&'static str]];
 
+const CORE_LAYERS: Layers = &[
+    // What follows from a state.
+    &["http_table", "names"],
+    &["event", "plan", "view"],
+    // The checks.
+    &["audit", "check", "permission", "unsaved"],
+    &["state"],
+    // The types.
+    &["command"],
+    &["automation"],
+    &["monitoring", "preview"],
+    &["access", "copies", "deployment", "upgrade"],
+    &["certificate", "egress", "external"],
+    &["spec", "task"],
+    &["pem"],
+    &["image_sections", "text"],
+    &["id", "time"],
+    &[
+        "balance",
+        "difference",
+        "erased",
+        "limits",
+        "units",
+        "version",
+    ],
+];
+
 const NODE_LAYERS: Layers = &[
     &["node"],
     &["api"],
@@ -217,6 +244,11 @@ fn packages_use_only_those_below_them() {
 }
 
 #[test]
+fn modules_of_the_core_use_only_those_below_them() {
+    check_layers("core", CORE_LAYERS);
+}
+
+#[test]
 fn folders_of_the_node_use_only_those_below_them() {
     check_layers("node", NODE_LAYERS);
 }
@@ -309,7 +341,6 @@ fn imports_within(folder: &Path, prefix: &str) -> Vec<Import> {
                 "{}: write one `use` for each module",
                 file.display()
             );
-            // A module re-exports its old names from the file of their release.
             if !FOR_TESTS.contains(&used.as_str()) {
                 let (file, module) = (file.clone(), module.to_owned());
                 imports.push(Import { file, module, used });

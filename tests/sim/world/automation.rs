@@ -4,13 +4,11 @@
 //! machines differ, so each change of the leader is a jump of the clock too.
 use std::time::Duration;
 
-use minicloud_core::automation::{
-    AutomationChange, AutomationCommand, Decision, RunCause, RunState,
-};
+use minicloud_core::automation::{AutomationCommand, Decision, RunCause, RunState};
 use minicloud_core::command::Command;
 use minicloud_core::id::{ServiceId, TaskId};
 use minicloud_core::plan::moves;
-use minicloud_core::spec::{ServiceMode, ServiceSpec};
+use minicloud_core::spec::{AutomationChange, ServiceMode, ServiceSpec};
 use minicloud_core::state::{ClusterState, Service};
 use minicloud_core::task::Exit;
 use minicloud_core::time::Timestamp;

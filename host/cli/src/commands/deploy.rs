@@ -56,7 +56,7 @@ pub struct Deploy {
 impl Deploy {
     pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
         if let Some(name) = &self.preview.preview {
-            minicloud_core::preview::check_name(name)?;
+            minicloud_core::preview::check_name(name).map_err(anyhow::Error::msg)?;
             return block_on(async {
                 self.deploy_preview(&connect_to_cluster(choice).await?, name)
                     .await

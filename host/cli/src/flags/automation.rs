@@ -1,7 +1,7 @@
 //! The flags of a service for sleep, autoscaling and schedules. The node checks their texts.
 use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
-use minicloud_core::automation::Overlap;
+use minicloud_core::spec::Overlap;
 use minicloud_core::spec::settings::SettingsChange;
 
 use super::parse;

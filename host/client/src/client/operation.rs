@@ -4,7 +4,8 @@ use std::io;
 use bytes::Bytes;
 use futures::Stream;
 use hyper::Method;
-use minicloud_core::access::{AuditEntry, StackConflict};
+use minicloud_core::access::AuditEntry;
+use minicloud_core::state::StackConflict;
 
 use super::{Client, Result, segment, with_query};
 use crate::types::{

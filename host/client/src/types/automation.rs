@@ -1,6 +1,7 @@
 //! Schedules and rebalancing.
-use minicloud_core::automation::{BackupOutcome, BackupPlan, Run, Schedule};
+use minicloud_core::automation::{BackupOutcome, BackupPlan, Run};
 use minicloud_core::id::TaskId;
+use minicloud_core::spec::Schedule;
 use minicloud_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;

@@ -2,11 +2,11 @@
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
-use minicloud_core::automation::{Autoscale, Runs, Sizing};
+use minicloud_core::automation::{Runs, Sizing};
 use minicloud_core::id::{Index, ServiceId};
 use minicloud_core::spec::{
-    Autoscale, EndpointMode, HttpRoute, Labels, Mount, PublishedPort, ServiceChange, ServiceMode,
-    ServiceSpec,
+    Autoscale, EgressChange, EndpointMode, HttpRoute, Labels, Mount, PublishedPort, ServiceChange,
+    ServiceMode, ServiceSpec,
 };
 use minicloud_core::state::UpdateProgress;
 use minicloud_core::time::Timestamp;

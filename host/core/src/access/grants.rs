@@ -4,10 +4,13 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
-use super::object::is_named_after;
-use super::preview::previewed;
+use super::names::is_named_after;
 use crate::limits::{GRANTS_MAX, NAME_CHARS_MAX};
 use crate::spec::HttpRoute;
+
+/// After the name of a stack, these grant only its previews.
+pub(crate) const WITHOUT_DATA: &str = ":previews";
+pub(crate) const WITH_DATA: &str = ":previews+data";
 
 /// Each role may do what the roles before it may.
 #[derive(
@@ -67,6 +70,15 @@ impl Grants {
             role,
             ..Grants::default()
         }
+    }
+
+    /// Whether an entry needs the cluster version 0.5.
+    pub fn has_previews(&self) -> bool {
+        self.stacks.iter().any(|entry| previewed(entry).is_some())
+    }
+
+    pub(crate) fn lists(&self, stack: &str) -> bool {
+        self.stacks.iter().any(|listed| listed == stack)
     }
 
     pub fn is_administrator(&self) -> bool {
@@ -140,7 +152,7 @@ pub(crate) fn check_stack(name: &str) -> Result<(), String> {
     ))
 }
 
-pub(super) fn is_stack(name: &str) -> bool {
+pub(crate) fn is_stack(name: &str) -> bool {
     let is_allowed = |c: u8| c.is_ascii_lowercase() || c.is_ascii_digit() || b"-_".contains(&c);
     (1..NAME_CHARS_MAX).contains(&name.len()) && name.bytes().all(is_allowed)
 }
@@ -197,4 +209,11 @@ impl From<PortRange> for String {
     fn from(range: PortRange) -> String {
         range.to_string()
     }
+}
+
+/// Returns the original, if this entry of the stacks of a user is one for previews.
+fn previewed(entry: &str) -> Option<&str> {
+    entry
+        .strip_suffix(WITHOUT_DATA)
+        .or(entry.strip_suffix(WITH_DATA))
 }

@@ -4,11 +4,9 @@
 //! `state/sso.rs` applies the commands, which need the cluster version 0.5.
 use serde::{Deserialize, Serialize};
 
-use super::{AccessCommand, Grants, UserRole, check_stack};
+use super::{Grants, Session, UserRole, check_stack};
 use crate::certificate::SealedKey;
-use crate::command::Command;
 use crate::limits::{GRANTS_MAX, SSO_TEXT_BYTES_MAX};
-use crate::monitoring::Session;
 use crate::spec::HttpRoute;
 
 const GROUP_PREFIX: &str = "group:";
@@ -90,12 +88,6 @@ pub enum SsoCommand {
     Expose {
         secret_hash: [u8; 32],
     },
-}
-
-impl From<SsoCommand> for Command {
-    fn from(command: SsoCommand) -> Command {
-        AccessCommand::Sso(command).into()
-    }
 }
 
 impl Identity {

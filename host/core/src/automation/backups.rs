@@ -3,10 +3,10 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::Schedule;
 use crate::certificate::SealedKey;
 use crate::id::Index;
 use crate::limits::CLOCK_STEP_BACK_MAX;
+use crate::spec::Schedule;
 use crate::time::Timestamp;
 
 /// What the user has asked for.

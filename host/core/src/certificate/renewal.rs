@@ -3,15 +3,12 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Certificate, Issued, Schedule, Source, needed_at, obstacle, plausible};
-use crate::id::CertificateId;
+use super::Certificate;
 use crate::limits::{
     ACME_RENEWAL_AGE_MIN, ACME_RENEWAL_CHECK_DELAY_DEFAULT, ACME_RENEWAL_CHECK_DELAY_MAX,
     ACME_RENEWAL_CHECK_DELAY_MIN, ACME_RENEWAL_CHECK_OUTAGE_DELAYS_S, ACME_RENEWAL_MARGIN_PARTS,
 };
-use crate::state::ClusterState;
 use crate::time::Timestamp;
-use crate::version::ClusterVersion;
 
 /// What the server has said about the issued certificate.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -41,15 +38,6 @@ pub enum RenewalAnswer {
     RateLimit(Duration),
     /// The server has no renewal information, or its answer is invalid.
     Unavailable,
-}
-
-/// Whose renewal information to request.
-#[derive(Debug, Default, PartialEq)]
-pub struct RenewalChecks {
-    /// The certificate that has waited longest.
-    pub due: Option<CertificateId>,
-    /// When the next one is due if the state does not change.
-    pub wake_at: Option<Timestamp>,
 }
 
 impl Certificate {
@@ -99,46 +87,5 @@ impl Certificate {
         let delay = delay.unwrap_or(ACME_RENEWAL_CHECK_DELAY_DEFAULT);
         renewal.check_at =
             now + delay.clamp(ACME_RENEWAL_CHECK_DELAY_MIN, ACME_RENEWAL_CHECK_DELAY_MAX);
-    }
-}
-
-/// Decides for which certificate the leader asks next. Only certificates that it would renew count.
-pub fn renewal_checks(state: &ClusterState, now: Timestamp) -> RenewalChecks {
-    let is_stored = state.cluster_version() >= ClusterVersion::V0_4;
-    let Some(acme) = state.acme().filter(|_| is_stored) else {
-        return RenewalChecks::default();
-    };
-    let hosts = state.route_hosts();
-    let own: Vec<&Issued> = state
-        .certificates_from(Source::Own)
-        .filter_map(Certificate::served)
-        .collect();
-
-    let mut timers = Schedule::default();
-    let mut due = Vec::new();
-    for row in state.certificates_from(Source::Acme) {
-        let is_current = row.issued.as_ref().is_some_and(|issued| {
-            issued.origin == acme.settings.directory && now < issued.not_after
-        });
-        if !is_current || !hosts.contains(row.name.as_str()) || obstacle(state, &row.name).is_some()
-        {
-            continue;
-        }
-
-        let check_at = row.renewal.as_ref().map(|renewal| renewal.check_at);
-        let at = plausible(
-            check_at.unwrap_or_default(),
-            now,
-            ACME_RENEWAL_CHECK_DELAY_MAX,
-        );
-        let at = at.max(needed_at(&own, &row.name));
-        if timers.is_due(at.max(acme.pause_end(now)), now) {
-            due.push((at, row.id));
-        }
-    }
-
-    RenewalChecks {
-        due: due.into_iter().min().map(|(_, id)| id),
-        wake_at: timers.wake_at,
     }
 }

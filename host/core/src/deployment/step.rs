@@ -4,8 +4,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::id::{Index, ServiceId};
-use crate::spec::{ServiceSpec, TaskTemplate};
-use crate::state::{ProvenVersion, Service};
+use crate::spec::{ProvenVersion, ServiceSpec};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
@@ -60,21 +59,4 @@ impl Step {
         self.action
             .is_some_and(|action| action != StepAction::Unchanged)
     }
-
-    /// Whether the service still has the tasks that the step asks for. Anybody may scale or restart it.
-    pub fn is_in_effect(&self, service: &Service) -> bool {
-        let spec = self.spec.as_ref();
-        !service.removing && spec.is_some_and(|spec| is_same(&spec.task, &service.spec.task))
-    }
-
-    pub(crate) fn is_as_before(&self, service: &Service) -> bool {
-        let before = self.before.as_ref();
-        before.is_some_and(|before| is_same(&before.spec.task, &service.spec.task))
-    }
-}
-
-fn is_same(template: &TaskTemplate, other: &TaskTemplate) -> bool {
-    let mut template = template.clone();
-    template.force_update = other.force_update;
-    template == *other
 }

@@ -4,10 +4,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::automation::{Overlap, Run, RunCause, RunState, RunStep, RunsChange, Schedule, Trigger};
+use crate::automation::{Run, RunCause, RunState, RunStep, RunsChange, Trigger};
 use crate::command::Change;
 use crate::limits::{CLOCK_STEP_BACK_MAX, RUN_LATE_MAX};
-use crate::spec::ServiceMode;
+use crate::spec::{Overlap, Schedule, ServiceMode};
 use crate::state::{Service, Task};
 use crate::task::TaskState;
 use crate::time::Timestamp;

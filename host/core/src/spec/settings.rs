@@ -11,8 +11,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Instances, is_host_name};
-use crate::automation::AutomationChange;
+use super::{AutomationChange, Instances, is_host_name};
 use crate::id::TaskId;
 use crate::limits::{HOST_NAME_CHARS_MAX, TASK_TEXT_BYTES_MAX, TMPFS_SIZE_DEFAULT_BYTES};
 

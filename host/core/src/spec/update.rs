@@ -1,9 +1,11 @@
 //! Rolling updates: the settings for replacing tasks when their service changes, and the progress
 //! of the replacement.
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use super::ServiceSpec;
 use crate::id::Index;
 use crate::limits;
 use crate::time::Timestamp;
@@ -142,4 +144,11 @@ impl UpdateState {
                 | UpdateState::RollbackCompleted
         )
     }
+}
+
+/// A version of a service to which a failed update can be rolled back.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct ProvenVersion {
+    pub spec: Arc<ServiceSpec>,
+    pub template_version: Index,
 }

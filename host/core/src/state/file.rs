@@ -6,11 +6,12 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::access::{Object, ObjectKey};
+use crate::access::ObjectKey;
 use crate::command::Rejection;
 use crate::id::{FileId, Index};
 use crate::limits;
 use crate::spec::{FileKind, FileSpec, Fingerprint, Labels, TaskTemplate};
+use crate::state::Object;
 use crate::time::Timestamp;
 
 use super::cluster::no_cluster;

@@ -1,9 +1,10 @@
 //! Writes the records of stacks that a deployer has founded. `crate::access::Grants::may_deploy` is the rule.
 use super::find::no_such;
 use super::{ClusterState, RowKey, Writer};
-use crate::access::object::prefixes;
-use crate::access::{Object, Owner};
+use crate::access::Owner;
+use crate::access::names::prefixes;
 use crate::command::{Command, Outcome, Rejection};
+use crate::state::Object;
 
 impl Writer<'_> {
     /// Executes a command, and makes the user the founder of a stack to which it gives the first object.

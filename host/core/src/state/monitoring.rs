@@ -3,11 +3,10 @@ use std::sync::Arc;
 
 use super::http_route::check_unpublished;
 use super::{ClusterState, RowKey, Writer};
+use crate::access::Session;
 use crate::command::Rejection;
 use crate::limits::DASHBOARD_LOGIN_LIFE;
-use crate::monitoring::{
-    MonitoringChange, MonitoringCommand, MonitoringSettings, Session, Webhook,
-};
+use crate::monitoring::{MonitoringChange, MonitoringCommand, MonitoringSettings, Webhook};
 use crate::spec::is_host_name;
 
 impl ClusterState {

@@ -1,4 +1,4 @@
-//! Writes the records of ownership. `crate::access::Ownership` is the row, and its module has the rules.
+//! Writes the records of ownership. `crate::access::Ownership` is the row, and `stacks/owners.rs` has the rules.
 //!
 //! Nothing is written below cluster version 0.5.
 use std::collections::BTreeSet;
@@ -6,13 +6,14 @@ use std::sync::Arc;
 
 use super::find::no_such;
 use super::{ClusterState, Row, RowKey, Volume, Writer};
-use crate::access::object::{is_ambiguous, is_named_after};
-use crate::access::{Object, ObjectKey, ObjectKind, Owner, Ownership, check_stack};
+use crate::access::names::{is_ambiguous, is_named_after};
+use crate::access::{ObjectKey, ObjectKind, Owner, Ownership, check_stack};
 use crate::command::Rejection;
 use crate::copies::Fill;
 use crate::id::{ServiceId, VolumeId};
 use crate::limits::IMAGE_OWNERS_MAX;
 use crate::spec::{FileKind, ServiceSpec, TaskTemplate};
+use crate::state::Object;
 
 impl Writer<'_> {
     /// Records the stack of a row that was just created.

@@ -11,7 +11,7 @@ use std::time::Duration;
 use super::find::no_such;
 use super::{ClusterState, Row, Writer, validate};
 use crate::access::check_stack;
-use crate::access::object::prefixes;
+use crate::access::names::prefixes;
 use crate::command::Rejection;
 use crate::deployment::DeploymentFailure;
 use crate::id::{Index, PreviewId};

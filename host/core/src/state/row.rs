@@ -6,14 +6,13 @@ use serde::{Deserialize, Serialize};
 use super::{
     Answer, Cluster, ClusterState, File, Network, Node, Service, SharedTemplate, Task, Volume,
 };
-use crate::access::{AuditEntry, AuditOutcome, ObjectKey, Ownership, Sso, User};
+use crate::access::{AuditEntry, AuditOutcome, ObjectKey, Ownership, Session, Sso, User};
 use crate::certificate::Certificate;
 use crate::deployment::Deployment;
 use crate::id::{
     CertificateId, DeploymentId, FileId, Index, NetworkId, NodeId, PreviewId, RequestKey,
     ServiceId, SessionId, TaskId, UserId, VolumeId,
 };
-use crate::monitoring::Session;
 use crate::preview::{Preview, PreviewSettings};
 
 /// The key of a row, in the storage and in snapshots. `apply` returns the keys of the rows that it

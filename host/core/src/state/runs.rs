@@ -1,9 +1,9 @@
 //! Changes the runs of a job: by the steps of the planner, and by `service run`, `pause` and `resume`.
-use crate::automation::{Overlap, Run, RunCause, RunStep, Runs, RunsChange, Trigger};
+use crate::automation::{Run, RunCause, RunStep, Runs, RunsChange, Trigger};
 use crate::command::Rejection;
 use crate::id::ServiceId;
 use crate::limits::RUNS_KEPT;
-use crate::spec::ServiceMode;
+use crate::spec::{Overlap, ServiceMode};
 
 use super::change::ensure;
 use super::{ClusterState, Service, Skip, Writer};

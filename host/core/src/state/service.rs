@@ -16,7 +16,8 @@ use crate::command::Rejection;
 use crate::id::{Index, NetworkId, ServiceId};
 use crate::limits;
 use crate::spec::{
-    PublishMode, PublishedPort, ServiceMode, ServiceSpec, UpdateConfig, UpdateProgress, UpdateState,
+    ProvenVersion, PublishMode, PublishedPort, ServiceMode, ServiceSpec, UpdateConfig,
+    UpdateProgress, UpdateState,
 };
 use crate::task::TaskState;
 use crate::time::Timestamp;
@@ -71,13 +72,6 @@ pub struct Service {
     /// The index at which the spec last changed. Changes that the cluster makes on its own do not
     /// affect it.
     pub version: Index,
-}
-
-/// A version of a service to which a failed update can be rolled back.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct ProvenVersion {
-    pub spec: Arc<ServiceSpec>,
-    pub template_version: Index,
 }
 
 impl Service {

@@ -3,14 +3,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::{ClusterState, Role, Row, RowKey, Writer};
-use crate::access::User;
+use crate::access::{Session, User};
 use crate::command::Rejection;
 use crate::id::UserId;
 use crate::limits::{
     DASHBOARD_SESSION_LIFE, DASHBOARD_SESSIONS_PER_USER_MAX, SSO_SESSIONS_MAX,
     SSO_SESSIONS_PER_PERSON_MAX,
 };
-use crate::monitoring::Session;
 use crate::time::Timestamp;
 
 impl ClusterState {

@@ -2,10 +2,9 @@
 use std::sync::Arc;
 
 use super::{ClusterState, Row, RowKey, Writer};
-use crate::access::{Identity, Provider, Sso, SsoCommand, SsoRule};
+use crate::access::{Identity, Provider, Session, Sso, SsoCommand, SsoRule};
 use crate::command::Rejection;
 use crate::limits::SSO_RULES_MAX;
-use crate::monitoring::Session;
 use crate::version::ClusterVersion;
 
 impl ClusterState {

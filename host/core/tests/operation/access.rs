@@ -1,7 +1,5 @@
-use minicloud_core::access::{
-    AccessCommand, AuditEntry, AuditOutcome, Grants, PendingLogin, User, UserRole,
-};
-use minicloud_core::command::Command;
+use minicloud_core::access::{AuditEntry, AuditOutcome, Grants, PendingLogin, User, UserRole};
+use minicloud_core::command::{AccessCommand, Command};
 use minicloud_core::id::{ServiceId, UserId};
 use minicloud_core::limits::AUDIT_REFUSALS_MAX;
 use minicloud_core::spec::ServiceSpec;

@@ -1,7 +1,8 @@
 //! Replays curves of load against the autoscaler, with a model of a service whose tasks handle one request at a time.
 use std::time::Duration;
 
-use minicloud_core::automation::{Autoscaler, Decision, Sample};
+use minicloud_core::automation::Decision;
+use minicloud_core::plan::{Autoscaler, Sample};
 use minicloud_core::spec::{ServiceMode, ServiceSpec};
 use serde_json::json;
 

@@ -1,12 +1,10 @@
 //! Stacks whose names overlap: `shop` with the deployer `shop-ci`, and `shop_api` with `api-ci`.
-use minicloud_core::access::{
-    AccessCommand, AuditEntry, Grants, Object, ObjectKind, User, UserRole,
-};
-use minicloud_core::command::Command;
+use minicloud_core::access::{AuditEntry, Grants, ObjectKind, User, UserRole};
+use minicloud_core::command::{AccessCommand, Command};
 use minicloud_core::copies::{CopiesCommand, Fill, Filled, Undelete, replacement_name};
 use minicloud_core::id::{FileId, NetworkId, ServiceId, UserId, VolumeId};
 use minicloud_core::spec::{FileKind, FileSpec, Labels, Payload, ServiceSpec, VolumeSpec};
-use minicloud_core::state::{ClusterState, NodeDescription, Row};
+use minicloud_core::state::{ClusterState, NodeDescription, Object, Row};
 use minicloud_core::version::ClusterVersion;
 use serde_json::json;
 

@@ -4,9 +4,10 @@ use std::time::Duration;
 
 use minicloud_core::command::Command;
 use minicloud_core::id::NodeId;
+use minicloud_core::plan::upgrade::{Action, next};
 use minicloud_core::spec::Digest;
 use minicloud_core::state::Availability;
-use minicloud_core::upgrade::{Action, Order, Phase, ProgramStatus, Upgrade, is_newer, next};
+use minicloud_core::upgrade::{Order, Phase, ProgramStatus, Upgrade, is_newer};
 
 use crate::cluster;
 use crate::world::World;

@@ -1,8 +1,8 @@
 //! Commands for schedules, autoscaling, watched updates and rebalancing.
-use minicloud_core::automation::{AutomationChange, AutomationCommand, Decision};
+use minicloud_core::automation::{AutomationCommand, Decision};
 use minicloud_core::command::{Command, Rejection};
 use minicloud_core::plan::moves;
-use minicloud_core::spec::{ServiceChange, ServiceMode, ServiceSpec};
+use minicloud_core::spec::{AutomationChange, ServiceChange, ServiceMode, ServiceSpec};
 use minicloud_core::time::Timestamp;
 
 use super::arguments::{Arguments, duration_ms};

@@ -1,6 +1,6 @@
 //! What the autoscaler needs to know about a service, and how `why` explains sleep, autoscaling and schedules.
-use minicloud_core::automation::{RunState, Sample};
-use minicloud_core::plan::room_for;
+use minicloud_core::automation::RunState;
+use minicloud_core::plan::{Sample, room_for};
 use minicloud_core::state::{Availability, Service};
 
 use super::calls::CPU_SHARE_MIN;

@@ -7,6 +7,7 @@ use hickory_proto::rr::{DNSClass, Name, RData, Record, RecordType};
 use hickory_proto::serialize::binary::{BinEncodable, BinEncoder};
 use minicloud_core::id::NetworkId;
 use minicloud_core::names;
+use minicloud_core::spec::ZONE;
 use minicloud_net::Switch;
 
 use crate::limits::DNS_PACKET_BYTES_MAX;
@@ -98,7 +99,7 @@ impl Zone {
         };
 
         match labels.as_slice() {
-            [.., zone] if *zone != names::ZONE => Answer::NotOurs,
+            [.., zone] if *zone != ZONE => Answer::NotOurs,
             // The zone and its networks exist, but have no addresses.
             [_] => Answer::Addresses(Vec::new()),
             _ => {

@@ -10,12 +10,11 @@ use minicloud_client::types::{
     Base64, Changed, CreateFile, Created, DeclaredFile, ErrorKind, FileDetail, FileSummary,
     Outcome, UpdateFile,
 };
-use minicloud_core::access::Object;
 use minicloud_core::command::{Applied, Command, Rejection};
 use minicloud_core::id::FileId;
 use minicloud_core::limits::{CONFIG_BYTES_MAX, SECRET_BYTES_MAX};
 use minicloud_core::spec::{FileKind, FileSpec, Fingerprint, Labels, Payload};
-use minicloud_core::state::{ClusterState, File};
+use minicloud_core::state::{ClusterState, File, Object};
 use minicloud_node_consensus::cluster::ProposeError;
 use zeroize::Zeroizing;
 

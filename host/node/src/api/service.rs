@@ -18,12 +18,11 @@ use minicloud_client::types::{
     Changed, CreateService, Created, PortProblem, Progress, RollbackService, ScaleServices,
     ServiceDetail, ServiceSummary, ServiceUsage, ServiceVip, UpdateService,
 };
-use minicloud_core::access::Object;
 use minicloud_core::command::Command;
 use minicloud_core::deployment::STACK_LABEL;
 use minicloud_core::id::{Index, ServiceId};
 use minicloud_core::plan::missing_endpoint;
-use minicloud_core::state::{ClusterState, Service};
+use minicloud_core::state::{ClusterState, Object, Service};
 use minicloud_service_spec::{self as spec, egress_network};
 
 use super::client_version::ClientVersion;

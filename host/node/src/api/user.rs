@@ -10,8 +10,8 @@ use minicloud_client::types::{
     AuditQuery, Changed, ChangedUser, CreateUser, ErrorKind, RedeemToken, RedeemedToken,
     UpdateUser, UserSummary,
 };
-use minicloud_core::access::{AccessCommand, AuditEntry, Grants, PendingLogin, User, UserRole};
-use minicloud_core::command::Rejection;
+use minicloud_core::access::{AuditEntry, Grants, PendingLogin, User, UserRole};
+use minicloud_core::command::{AccessCommand, Rejection};
 use minicloud_core::id::UserId;
 use minicloud_core::limits::LOGIN_TOKEN_LIFE;
 use minicloud_core::state::ClusterState;

@@ -4,18 +4,18 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use minicloud_core::access::{AccessCommand, AuditEntry, User, UserAuthority};
+use minicloud_core::access::{AuditEntry, Session, User, UserAuthority};
 use minicloud_core::automation::{
     AutomationCommand, BackupOutcome, BackupPlan, Decision, RunState, RunStep,
 };
 use minicloud_core::certificate::{CertificateChange, RenewalAnswer, SealedKey};
-use minicloud_core::command::{Change, Command};
+use minicloud_core::command::{AccessCommand, Change, Command};
 use minicloud_core::copies::{
     ContinuousBackup, CopiesChange, CopiesCommand, CopySet, CopyStep, Fill, Filled, Proposal,
     VolumeDefaultsChange,
 };
 use minicloud_core::id::{FileId, Index, NodeId, ServiceId, TaskId, VolumeId};
-use minicloud_core::monitoring::{MonitoringChange, MonitoringCommand, Session, Webhook};
+use minicloud_core::monitoring::{MonitoringChange, MonitoringCommand, Webhook};
 use minicloud_core::spec::{Digest, Payload, RouteClientsChange};
 use minicloud_core::state::{ClusterState, Row, Service};
 use minicloud_core::time::Timestamp;

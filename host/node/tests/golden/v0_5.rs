@@ -2,8 +2,8 @@
 //! copies, deleted volumes, routes that compress, deployments, the owners of objects, previews, and single sign-on.
 use std::sync::Arc;
 
-use minicloud_core::access::{AccessCommand, SsoCommand};
-use minicloud_core::command::Command;
+use minicloud_core::access::SsoCommand;
+use minicloud_core::command::{AccessCommand, Command};
 use minicloud_core::copies::{
     CopiesCommand, CopySet, CopyStep, Filled, Mark, Proposal, Source, Undelete,
     VolumeDefaultsChange,

@@ -5,11 +5,12 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use minicloud_core::automation::Automation;
 use minicloud_core::deployment::Step;
 use minicloud_core::id::NetworkId;
 use minicloud_core::preview::{Preview, VolumeClone};
-use minicloud_core::spec::{EgressRule, MountKind, NetworkAttachment, ServiceMode, ServiceSpec};
+use minicloud_core::spec::{
+    Automation, EgressRule, MountKind, NetworkAttachment, ServiceMode, ServiceSpec,
+};
 use minicloud_core::state::ClusterState;
 
 use crate::SpecError;

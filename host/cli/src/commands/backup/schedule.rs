@@ -5,7 +5,7 @@ use anyhow::{Context, bail};
 use clap::Args;
 use minicloud_client::Client;
 use minicloud_client::types::{BackupSchedule, Base64, SetBackupSchedule};
-use minicloud_core::automation::Calendar;
+use minicloud_core::spec::Calendar;
 use minicloud_core::time::Timestamp;
 use minicloud_core::units::format_size;
 

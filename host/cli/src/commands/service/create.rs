@@ -3,8 +3,7 @@ use anyhow::bail;
 use clap::Args;
 use minicloud_client::Client;
 use minicloud_client::types::{CreateService, Mode};
-use minicloud_core::automation::Automation;
-use minicloud_core::spec::{EndpointMode, PlacementPreference};
+use minicloud_core::spec::{Automation, EndpointMode, PlacementPreference};
 
 use crate::flags::parse;
 use crate::flags::service::{ServiceFlags, WaitFlags, endpoint_mode, misplaced_flags, mode};

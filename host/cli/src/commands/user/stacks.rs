@@ -3,7 +3,8 @@ use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use minicloud_client::Client;
 use minicloud_client::types::AssignObjects;
-use minicloud_core::access::{ObjectKind, StackConflict};
+use minicloud_core::access::ObjectKind;
+use minicloud_core::state::StackConflict;
 
 use crate::format::list::{ListFlags, Listed};
 use crate::format::template::{Column, Field, Row};

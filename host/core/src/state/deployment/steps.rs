@@ -1,7 +1,7 @@
 //! Changes the services of one group of a deployment, and changes them back.
 use crate::command::Rejection;
 use crate::deployment::{Deployment, DeploymentKind, STACK_LABEL, Step, StepAction};
-use crate::spec::{ServiceMode, ServiceSpec, UpdateState};
+use crate::spec::{ServiceMode, ServiceSpec, TaskTemplate, UpdateState};
 use crate::state::{Service, Writer};
 
 impl Writer<'_> {
@@ -161,4 +161,23 @@ fn named(service: &str, rejection: Rejection) -> Rejection {
         Rejection::Invalid(message) => Rejection::Invalid(format!("service {service}: {message}")),
         other => Rejection::Conflict(format!("service {service}: {other}")),
     }
+}
+
+impl Step {
+    /// Whether the service still has the tasks that the step asks for. Anybody may scale or restart it.
+    pub fn is_in_effect(&self, service: &Service) -> bool {
+        let spec = self.spec.as_ref();
+        !service.removing && spec.is_some_and(|spec| is_same(&spec.task, &service.spec.task))
+    }
+
+    pub(crate) fn is_as_before(&self, service: &Service) -> bool {
+        let before = self.before.as_ref();
+        before.is_some_and(|before| is_same(&before.spec.task, &service.spec.task))
+    }
+}
+
+fn is_same(template: &TaskTemplate, other: &TaskTemplate) -> bool {
+    let mut template = template.clone();
+    template.force_update = other.force_update;
+    template == *other
 }

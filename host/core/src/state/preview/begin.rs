@@ -1,6 +1,6 @@
 //! Admits a deployment of a preview, and creates what its services need.
 use crate::access::check_stack;
-use crate::access::object::is_named_after;
+use crate::access::names::is_named_after;
 use crate::command::Rejection;
 use crate::limits::PREVIEWS_PER_STACK_MAX;
 use crate::preview::{Preview, PreviewState, PreviewUpdate, check_name};
@@ -91,7 +91,7 @@ impl ClusterState {
             name,
             ..
         } = new;
-        check_name(name)?;
+        check_name(name).map_err(Rejection::Invalid)?;
         check_stack(origin)
             .and(check_stack(stack))
             .map_err(Rejection::Invalid)?;

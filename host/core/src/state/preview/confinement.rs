@@ -2,7 +2,7 @@
 //!
 //! They are a part of `apply`, so they hold for every command and every user. An administrator relaxes them with an
 //! [`Allowance`]. `minicloud-service-spec` rewrites the services of a compose file so that they pass.
-use crate::access::object::{STACK_LABELS, fixed_start, is_named_after};
+use crate::access::names::{STACK_LABELS, fixed_start, is_named_after};
 use crate::command::Rejection;
 use crate::copies::Fill;
 use crate::deployment::STACK_LABEL;

@@ -2,7 +2,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::access::object::is_named_after;
+use crate::access::names::is_named_after;
 use crate::command::Rejection;
 use crate::deployment::{Deployment, DeploymentFailure, DeploymentState};
 use crate::preview::{Preview, PreviewState, PreviewStep};

@@ -4,16 +4,19 @@
 //! `change` for the rollback of a failed update.
 use std::sync::Arc;
 
-use crate::access::{Object, ObjectKey};
-use crate::automation::{Automation, Runs};
+use crate::access::ObjectKey;
+use crate::automation::Runs;
 use crate::command::Rejection;
 use crate::id::{Index, NetworkId, ServiceId};
-use crate::spec::{PublishMode, PublishedPort, ServiceSpec, UpdateProgress, UpdateState};
+use crate::spec::{
+    Automation, ProvenVersion, PublishMode, PublishedPort, ServiceSpec, UpdateProgress, UpdateState,
+};
+use crate::state::Object;
 use crate::version::ClusterVersion;
 
 use super::super::Writer;
 use super::super::http_route::routed_since;
-use super::{ProvenVersion, Service};
+use super::Service;
 
 impl Writer<'_> {
     /// Replaces the spec of a service. Unless the service is only scaled, this continues a paused

@@ -1,7 +1,6 @@
 //! Checks that sleep, autoscaling, a schedule and the limits for updates fit their service.
-use crate::automation::Autoscale;
 use crate::limits::{IDLE_TIMEOUT_MIN, REPLICAS_MAX};
-use crate::spec::{ServiceMode, ServiceSpec, has_placeholder};
+use crate::spec::{Autoscale, ServiceMode, ServiceSpec, has_placeholder};
 
 use super::{Checked, Setting, interval_max_hours, interval_max_ms};
 

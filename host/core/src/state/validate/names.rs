@@ -2,8 +2,7 @@
 //!
 //! Underscores are allowed, because `compose` and `stack` use names such as `project_service`.
 use crate::limits::{HOST_NAME_CHARS_MAX, NAME_CHARS_MAX};
-use crate::names::ZONE;
-use crate::spec::is_host_name;
+use crate::spec::{ZONE, is_host_name};
 use crate::version::ClusterVersion;
 
 use super::{Checked, invalid};

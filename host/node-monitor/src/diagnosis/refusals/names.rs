@@ -1,6 +1,5 @@
 //! Explains a name that a task could not resolve.
-use minicloud_core::names::ZONE;
-use minicloud_core::spec::NetworkAttachment;
+use minicloud_core::spec::{NetworkAttachment, ZONE};
 use minicloud_core::state::Service;
 
 use super::{Account, Situation};

@@ -2,8 +2,8 @@
 //! afterwards, which is lost if the cluster has no leader. The log of the node has them either way.
 use std::time::Duration;
 
-use minicloud_core::access::{AccessCommand, AuditEntry, AuditOutcome};
-use minicloud_core::command::Command;
+use minicloud_core::access::{AuditEntry, AuditOutcome};
+use minicloud_core::command::{AccessCommand, Command};
 use minicloud_core::copies::{CopiesCommand, SNAPSHOT_SEPARATOR, replacement_name};
 use minicloud_core::state::ClusterState;
 use minicloud_core::version::ClusterVersion;

@@ -5,9 +5,10 @@
 use std::collections::VecDeque;
 
 use minicloud_client::image::{ImageDefaults, Reference};
-use minicloud_core::access::{AccessCommand, Object};
+use minicloud_core::command::AccessCommand;
 use minicloud_core::id::UserId;
 use minicloud_core::spec::{Digest, EgressRule, Image};
+use minicloud_core::state::Object;
 use parking_lot::Mutex;
 
 use super::super::Context;

@@ -1,11 +1,10 @@
 //! Hides the values of a service or an image from those who do not own it.
 use minicloud_client::image::ImageDefaults;
 use minicloud_client::types::{ServiceDetail, ServiceSummary};
-use minicloud_core::access::Object;
 use minicloud_core::event::{Event, Subject};
 use minicloud_core::id::{FileId, ServiceId};
 use minicloud_core::spec::HttpRoute;
-use minicloud_core::state::ClusterState;
+use minicloud_core::state::{ClusterState, Object};
 
 use super::super::Context;
 

@@ -3,8 +3,9 @@ use axum::Json;
 use minicloud_client::types::{
     BACKUP_PAUSED, BackupSchedule, Changed, CreateBackup, ErrorKind, SetBackupSchedule,
 };
-use minicloud_core::automation::{AutomationCommand, BackupPlan, Schedule};
+use minicloud_core::automation::{AutomationCommand, BackupPlan};
 use minicloud_core::limits::BACKUP_RETENTION_DEFAULT;
+use minicloud_core::spec::Schedule;
 use minicloud_core::version::ClusterVersion;
 
 use super::super::State;

@@ -8,10 +8,9 @@ use minicloud_client::types::{
     Call, History, HistoryQuery, ManagerStatus, NodeFacts, NodeOverview, Overview, RouteOverview,
     ServiceFacts, ServiceOverview, StackOverview, TaskPage, TaskPageQuery, VolumeOverview,
 };
-use minicloud_core::access::Object;
 use minicloud_core::access::UserRole;
 use minicloud_core::id::{NodeId, ServiceId};
-use minicloud_core::state::{ClusterState, Node, Service, Task};
+use minicloud_core::state::{ClusterState, Node, Object, Service, Task};
 use minicloud_node_monitor::diagnosis::Situation;
 use minicloud_node_monitor::history::Subject;
 use minicloud_node_monitor::limits::LOAD_AGE_MAX;

@@ -6,8 +6,8 @@ use axum::Json;
 use axum::extract::Path;
 use futures::future::join_all;
 use minicloud_client::types::{Profile, ProfileQuery};
-use minicloud_core::access::Object;
 use minicloud_core::id::{NodeId, TaskId};
+use minicloud_core::state::Object;
 use minicloud_node_monitor::limits::{
     PROFILE_DURATION_DEFAULT, PROFILE_DURATION_MAX, PROFILE_TASKS_MAX,
 };

@@ -4,9 +4,8 @@ use std::time::Duration;
 
 use axum::Json;
 use minicloud_client::types::{Explanation, Forecast, ForecastQuery, Problem, WhyQuery};
-use minicloud_core::access::Object;
 use minicloud_core::id::NodeId;
-use minicloud_core::state::{ClusterState, NodeStatus};
+use minicloud_core::state::{ClusterState, NodeStatus, Object};
 use minicloud_node_monitor::forecast::Forecaster;
 use minicloud_node_monitor::limits::{FORECAST_NODES_MAX, LOAD_AGE_MAX};
 

@@ -1,9 +1,8 @@
 //! Creates a job that runs once with the settings of a service: a request with `copy_of`.
 use minicloud_client::types::{CreateService, Created};
-use minicloud_core::access::Object;
 use minicloud_core::command::Command;
 use minicloud_core::id::ServiceId;
-use minicloud_core::state::ClusterState;
+use minicloud_core::state::{ClusterState, Object};
 use minicloud_service_spec as spec;
 
 use super::super::Context;

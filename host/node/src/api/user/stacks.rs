@@ -1,8 +1,9 @@
 //! Lists the objects that two stacks claim, and gives objects to a stack.
 use axum::Json;
 use minicloud_client::types::{AssignObjects, Changed};
-use minicloud_core::access::{AccessCommand, ObjectKind, StackConflict};
-use minicloud_core::state::ClusterState;
+use minicloud_core::access::ObjectKind;
+use minicloud_core::command::AccessCommand;
+use minicloud_core::state::{ClusterState, StackConflict};
 use minicloud_core::version::ClusterVersion;
 
 use super::super::error::ApiError;

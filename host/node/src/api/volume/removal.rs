@@ -6,11 +6,10 @@ use axum::extract::Path;
 use minicloud_client::types::{
     Changed, ChangedVolume, DeletedVolume, ExternalVolume, RemoveVolume, UndeleteVolume,
 };
-use minicloud_core::access::Object;
 use minicloud_core::command::{Command, Rejection};
 use minicloud_core::copies::{CopiesCommand, Undelete};
 use minicloud_core::id::VolumeId;
-use minicloud_core::state::{ClusterState, Volume};
+use minicloud_core::state::{ClusterState, Object, Volume};
 use minicloud_core::version::ClusterVersion;
 use tokio::time::timeout;
 

@@ -6,11 +6,10 @@ use std::sync::Arc;
 use axum::Json;
 use axum::extract::Path;
 use minicloud_client::types::{BucketAccess, RestoreVolume, RestoredVolume};
-use minicloud_core::access::Object;
 use minicloud_core::command::Rejection;
 use minicloud_core::copies::{Fill, Filled, replacement_name};
 use minicloud_core::id::VolumeId;
-use minicloud_core::state::{ClusterState, Volume};
+use minicloud_core::state::{ClusterState, Object, Volume};
 use minicloud_core::time::Timestamp;
 
 use super::super::error::ApiError;

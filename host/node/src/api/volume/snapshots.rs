@@ -4,8 +4,8 @@ use std::sync::Arc;
 use axum::Json;
 use axum::extract::Path;
 use minicloud_client::types::{CopyVolume, Created, SnapshotSummary};
-use minicloud_core::access::Object;
 use minicloud_core::copies::{Fill, Filled, SNAPSHOT_SEPARATOR, snapshot_name};
+use minicloud_core::state::Object;
 use minicloud_core::time::Timestamp;
 
 use super::super::error::ApiError;

@@ -6,12 +6,10 @@ use std::future::pending;
 use std::sync::Arc;
 
 use anyhow::anyhow;
-use minicloud_core::certificate::{
-    AcmeSettings, Certificate, CertificateChange, Issued, Source, Step, renewal_checks,
-    schedule_replacing,
-};
+use minicloud_core::certificate::{AcmeSettings, Certificate, CertificateChange, Issued, Source};
 use minicloud_core::id::{CertificateId, Index};
 use minicloud_core::limits::ACME_RENEWAL_CHECK_DELAY_MIN;
+use minicloud_core::plan::certificates::{Step, renewal_checks, schedule_replacing};
 use minicloud_core::state::ClusterState;
 use minicloud_core::time::Timestamp;
 use minicloud_node_consensus::cluster::ProposeError;

@@ -2,10 +2,9 @@
 use std::collections::BTreeSet;
 
 use minicloud_client::types::CertificateDetail;
-use minicloud_core::certificate::{
-    Certificate, Issued, Obstacle, Source, exceeds_preview_budget, needed_at, obstacle,
-};
+use minicloud_core::certificate::{Certificate, Issued, Source};
 use minicloud_core::limits::CERTIFICATES_PER_SOURCE_MAX;
+use minicloud_core::plan::certificates::{Obstacle, exceeds_preview_budget, needed_at, obstacle};
 use minicloud_core::state::ClusterState;
 use minicloud_core::time::Timestamp;
 

@@ -7,10 +7,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use minicloud_core::automation::{AutomationCommand, Autoscaler, Decision};
+use minicloud_core::automation::{AutomationCommand, Decision};
 use minicloud_core::command::Command;
 use minicloud_core::id::{ServiceId, TaskId};
 use minicloud_core::limits::AUTOSCALE_WINDOW;
+use minicloud_core::plan::Autoscaler;
 use minicloud_core::spec::ServiceMode;
 use minicloud_core::state::{ClusterState, Service};
 use minicloud_net::monitor::Counts;

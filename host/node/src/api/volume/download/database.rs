@@ -1,8 +1,8 @@
 //! Keeps a download of a SQLite file from losing the commits that are in the log beside it.
 use axum::body::Body;
 use minicloud_client::types::{ErrorBody, ErrorKind, ListFiles, VolumeFile};
-use minicloud_core::access::Object;
 use minicloud_core::spec::MountKind;
+use minicloud_core::state::Object;
 
 use super::super::super::error::ApiError;
 use super::super::super::{Context, sql};

@@ -1,8 +1,10 @@
 //! Decides which automatic certificates to create, obtain and remove. The leader calls [`schedule`].
+mod previews;
+mod renewal;
+
 use std::collections::BTreeSet;
 
-use super::previews::{PreviewBudget, counts_until};
-use super::{Certificate, Issued, Source, plausible};
+use crate::certificate::{Certificate, Issued, Source, plausible};
 use crate::id::CertificateId;
 use crate::limits::{
     ACME_ORDER_BURST, ACME_ORDER_INTERVAL, ACME_RETRY_AFTER_MAX, CERTIFICATES_PER_SOURCE_MAX,
@@ -10,6 +12,9 @@ use crate::limits::{
 };
 use crate::state::{ClusterState, NodeStatus};
 use crate::time::Timestamp;
+pub use previews::exceeds_preview_budget;
+use previews::{PreviewBudget, counts_until};
+pub use renewal::{RenewalChecks, renewal_checks};
 
 #[derive(Debug, Default, PartialEq)]
 pub struct Schedule {
@@ -153,7 +158,7 @@ impl Schedule {
     }
 
     /// Whether the time has come. If not, the leader wakes up then.
-    pub(super) fn is_due(&mut self, at: Timestamp, now: Timestamp) -> bool {
+    fn is_due(&mut self, at: Timestamp, now: Timestamp) -> bool {
         if at > now {
             self.wake_at = Some(self.wake_at.map_or(at, |other| other.min(at)));
         }

@@ -1,36 +1,17 @@
-//! Which stacks a user has: those that are granted, and those that their deployers have founded.
+//! The stacks that deployers have founded, besides those that were granted to them.
 //!
 //! A deployer of `shop` may found `shop_preview` while that stack has no deployer and no object. A record then gives
 //! it to the deployers of `shop`, until its last object is removed, or until it is granted to a user.
-use super::grants::is_stack;
-use super::object::stack_label;
-use super::{Grants, Object};
+use crate::access::Grants;
+use crate::access::grants::is_stack;
+use crate::access::names::stack_label;
 use crate::automation::AutomationCommand;
 use crate::command::Command;
 use crate::copies::CopiesCommand;
 use crate::deployment::DeploymentCommand;
-use crate::state::ClusterState;
+use crate::state::{ClusterState, Object};
 
 impl Grants {
-    /// Whether the user owns the objects of the stack.
-    pub fn has_stack(&self, state: &ClusterState, stack: &str) -> bool {
-        if let Some(preview) = state.preview_named(stack) {
-            return self.owns_preview(state, preview);
-        }
-        if self.is_administrator() || self.lists(stack) {
-            return true;
-        }
-        match state.records_owners() {
-            true => state.founder_of(stack).is_some_and(|own| self.lists(own)),
-            false => state.inherits(self, stack),
-        }
-    }
-
-    /// Whether the user has the stack, or may found it.
-    pub fn may_deploy(&self, state: &ClusterState, stack: &str) -> bool {
-        self.has_stack(state, stack) || self.founder_for(state, stack).is_some()
-    }
-
     /// Returns the stack of the user that would be the founder of a new one.
     pub(crate) fn founder_for<'a>(&self, state: &'a ClusterState, new: &'a str) -> Option<&'a str> {
         if !state.records_owners() || !is_stack(new) || state.has_stack(new) {
@@ -39,10 +20,6 @@ impl Grants {
         let nearest = state.stack_by_name(new, &self.stacks);
         let nearest = nearest.filter(|_| !state.owners.has_images(new))?;
         Some(state.founder_of(nearest).unwrap_or(nearest)).filter(|own| self.lists(own))
-    }
-
-    pub(crate) fn lists(&self, stack: &str) -> bool {
-        self.stacks.iter().any(|listed| listed == stack)
     }
 }
 

@@ -1,57 +1,10 @@
 //! The things that can belong to a stack, in one form for all their kinds.
-use serde::{Deserialize, Serialize};
 
-use crate::id::{FileId, NetworkId, ServiceId, VolumeId};
-use crate::spec::{FileKind, Labels, Placeholder, ServiceSpec, expand};
+use crate::access::names::{mount_source, stack_label};
+use crate::access::{ObjectKey, ObjectKind};
+use crate::spec::{FileKind, Labels, ServiceSpec};
 use crate::state::{ClusterState, File, Network, Service, Volume};
 use crate::time::Timestamp;
-
-/// `stack rm`, `compose down` and `--prune` remove the objects whose label has the name of their project.
-pub(crate) const STACK_LABELS: [&str; 2] =
-    ["com.docker.stack.namespace", "com.docker.compose.project"];
-
-#[derive(
-    Clone,
-    Copy,
-    Debug,
-    Default,
-    PartialEq,
-    Eq,
-    PartialOrd,
-    Ord,
-    Serialize,
-    Deserialize,
-    strum::Display,
-    strum::EnumString,
-)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(rename_all = "lowercase")]
-#[strum(serialize_all = "lowercase")]
-pub enum ObjectKind {
-    #[default]
-    Service,
-    Network,
-    /// Also a snapshot, and a removed volume whose data is kept.
-    Volume,
-    Secret,
-    Config,
-    /// The name of an image, without its registry, its folders and its tag.
-    Image,
-    /// A stack that belongs to the deployers of another one, who have founded it.
-    Stack,
-}
-
-/// Identifies the object of an [`Ownership`](super::Ownership).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub enum ObjectKey {
-    Service(ServiceId),
-    Network(NetworkId),
-    Volume(VolumeId),
-    File(FileId),
-    /// Images and stacks have only names, so their records are numbered.
-    Image(u64),
-    Stack(u64),
-}
 
 /// A row, or the name of an image or a stack.
 #[derive(Clone, Copy, Debug)]
@@ -60,7 +13,7 @@ pub struct Object<'a> {
     pub(crate) name: &'a str,
     /// This and the following fields are `None` unless it is a row.
     pub(crate) key: Option<ObjectKey>,
-    pub(super) labels: Option<&'a Labels>,
+    pub(crate) labels: Option<&'a Labels>,
     pub(super) created_at: Option<Timestamp>,
 }
 
@@ -134,15 +87,6 @@ impl<'a> Object<'a> {
     }
 }
 
-impl From<FileKind> for ObjectKind {
-    fn from(kind: FileKind) -> ObjectKind {
-        match kind {
-            FileKind::Secret => ObjectKind::Secret,
-            FileKind::Config => ObjectKind::Config,
-        }
-    }
-}
-
 impl ClusterState {
     /// Returns all rows that can belong to a stack, and the names of images that have a record.
     pub(crate) fn objects(&self) -> impl Iterator<Item = Object<'_>> {
@@ -189,42 +133,4 @@ impl ClusterState {
         }
         used
     }
-}
-
-pub(crate) fn stack_label(labels: &Labels) -> Option<&str> {
-    let mut values = STACK_LABELS.iter().filter_map(|key| labels.get(*key));
-    values.find(|stack| !stack.is_empty()).map(String::as_str)
-}
-
-/// Whether the name has the form `STACK_*`.
-pub(crate) fn is_named_after(name: &str, stack: &str) -> bool {
-    let rest = name.strip_prefix(stack);
-    rest.is_some_and(|rest| rest.starts_with('_'))
-}
-
-/// Returns the stacks after which the name could be named, the longest first.
-pub(crate) fn prefixes(name: &str) -> impl Iterator<Item = &str> {
-    name.rmatch_indices('_').map(|(end, _)| &name[..end])
-}
-
-/// Whether more than one stack could use the name.
-pub(crate) fn is_ambiguous(name: &str) -> bool {
-    prefixes(name).nth(1).is_some()
-}
-
-/// Replaces the placeholders whose values the spec fixes. Labels stay: a task of an earlier version gets those
-/// that its service has when the task is assigned.
-pub(super) fn mount_source(spec: &ServiceSpec, source: &str) -> String {
-    let value_of = |placeholder: &Placeholder| match placeholder {
-        Placeholder::ServiceName => Some(spec.name.clone()),
-        Placeholder::TaskName => Some(format!("{}.{placeholder}", spec.name)),
-        Placeholder::Text(text) => Some(text.clone()),
-        _ => None,
-    };
-    expand(source, value_of).unwrap_or_else(|_| source.to_owned())
-}
-
-/// Returns the text before the first placeholder.
-pub(crate) fn fixed_start(source: &str) -> &str {
-    source.split("{{").next().unwrap_or(source)
 }

@@ -2,21 +2,12 @@
 //!
 //! The deployers of a stack own its previews. The stack `shop:previews` in the grants of a user means only the
 //! previews of `shop` that have none of its data, and `shop:previews+data` all of them.
-use super::Grants;
+use crate::access::Grants;
+use crate::access::grants::{WITH_DATA, WITHOUT_DATA};
 use crate::copies::CopiesCommand;
 use crate::id::VolumeId;
 use crate::preview::{Preview, PreviewCommand, PreviewState};
 use crate::state::ClusterState;
-
-const WITHOUT_DATA: &str = ":previews";
-const WITH_DATA: &str = ":previews+data";
-
-/// Returns the original, if this entry of the stacks of a user is one for previews.
-pub(crate) fn previewed(entry: &str) -> Option<&str> {
-    entry
-        .strip_suffix(WITHOUT_DATA)
-        .or(entry.strip_suffix(WITH_DATA))
-}
 
 /// Data from outside would reach a preview without its scrub, and users who may have no data.
 pub(super) fn check_volume_of_preview(
@@ -46,11 +37,6 @@ pub(super) fn check_volume_of_preview(
 }
 
 impl Grants {
-    /// Whether an entry needs the cluster version 0.5.
-    pub fn has_previews(&self) -> bool {
-        self.stacks.iter().any(|entry| previewed(entry).is_some())
-    }
-
     /// The error is the message for the user.
     pub fn check_previews(&self, state: &ClusterState, origin: &str) -> Result<(), String> {
         if self.lists(&format!("{origin}{WITHOUT_DATA}")) || self.has_data_of(state, origin) {

@@ -1,7 +1,7 @@
 //! Keeps the host names of previews from using up the rate limits that other certificates need.
 //!
 //! The row of a certificate stays after its route is gone, so the rows say how many were ordered in the last week.
-use super::{Certificate, Source};
+use crate::certificate::{Certificate, Source};
 use crate::limits::{
     CERTIFICATES_PER_SOURCE_MAX, PREVIEW_CERTIFICATES_PER_WEEK_MAX, PREVIEW_CERTIFICATES_WEEK,
 };

@@ -7,11 +7,9 @@
 //! This gap prevents oscillation. A new leader starts without memory, so it can only shrink later than the old one.
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
-
-use super::Autoscale;
+use crate::automation::Decision;
 use crate::limits::{AUTOSCALE_GROWTH_MAX, AUTOSCALE_SHRINK_DELAY, AUTOSCALE_WINDOW};
-use crate::spec::{ServiceMode, ServiceSpec};
+use crate::spec::{Autoscale, ServiceMode, ServiceSpec};
 
 /// A service grows if this many requests wait on average, and this many for each one that a task handles.
 const WAITING_MIN: f64 = 0.25;
@@ -50,18 +48,6 @@ pub struct Sample {
     pub are_nodes_busy: bool,
     /// How many further tasks the scheduler could place.
     pub room: u32,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Decision {
-    Resize {
-        replicas: u32,
-        reason: String,
-    },
-    /// The service is overloaded, but more tasks would not help, or are not possible.
-    Blocked(String),
-    /// The service has not been overloaded for a while.
-    Calm,
 }
 
 /// What earlier samples have shown. Its times are those of any monotonic clock.

@@ -2,11 +2,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::{Order, Phase, ProgramStatus, Step, Upgrade};
 use crate::id::NodeId;
 use crate::limits::{UPGRADE_DRAIN_MIN, UPGRADE_RESTART_TIMEOUT, UPGRADE_STEP_TIMEOUT};
 use crate::state::{ClusterState, Node, Role, Task};
 use crate::task::TaskState;
+use crate::upgrade::{Order, Phase, ProgramStatus, Step, Upgrade};
 
 #[derive(Clone, Debug, PartialEq)]
 pub enum Action {

@@ -3,7 +3,7 @@
 //! Schedules are checked here and not in `apply`, because managers of two versions can know different time zones.
 use serde::{Deserialize, Serialize};
 
-use super::{Automation, Autoscale, Overlap, Schedule};
+use crate::spec::{Automation, Autoscale, Overlap, Schedule};
 
 const OFF: &str = "off";
 

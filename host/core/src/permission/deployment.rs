@@ -1,5 +1,5 @@
 //! Decides whether a deployer may start, cancel or forget a deployment.
-use super::Grants;
+use crate::access::Grants;
 use crate::command::Command;
 use crate::deployment::{Deployment, DeploymentCommand};
 use crate::state::ClusterState;

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::object::{is_ambiguous, is_named_after, stack_label};
-use super::{Object, ObjectKey, ObjectKind, Owner};
+use crate::access::names::{is_ambiguous, is_named_after, stack_label};
+use crate::access::{ObjectKey, ObjectKind, Owner};
 use crate::id::ServiceId;
 use crate::spec::ServiceSpec;
-use crate::state::{ClusterState, Volume};
+use crate::state::{ClusterState, Object, Volume};
 
 /// An object that some deployers cannot use, although it is named after their stack.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

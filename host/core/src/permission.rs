@@ -3,22 +3,26 @@
 //! The check sees the command as it enters the log, after names are resolved and the defaults of the image
 //! are applied. A command that is not listed here is refused. A service is checked as a whole, also in an
 //! update: a new image would otherwise get whatever an administrator has given to the old one.
+mod deployment;
+mod ownership;
+mod preview;
+
 use std::net::IpAddr;
 
 use ipnet::Ipv4Net;
 
-use super::object::{
+use crate::access::names::{
     STACK_LABELS, fixed_start, is_ambiguous, is_named_after, mount_source, stack_label,
 };
-use super::preview::check_volume_of_preview;
-use super::{AccessCommand, Grants, Object, ObjectKind};
+use crate::access::{Grants, ObjectKind};
 use crate::automation::AutomationCommand;
-use crate::command::Command;
+use crate::command::{AccessCommand, Command};
 use crate::copies::{CopiesCommand, Fill, SNAPSHOT_SEPARATOR, Undelete};
 use crate::egress::Scope;
 use crate::id::{ServiceId, VolumeId};
 use crate::spec::{EgressRule, HttpRoute, Labels, MountKind, ServiceSpec, has_placeholder};
-use crate::state::ClusterState;
+use crate::state::{ClusterState, Object};
+use preview::check_volume_of_preview;
 
 type Checked = Result<(), String>;
 

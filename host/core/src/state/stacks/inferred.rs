@@ -7,11 +7,11 @@
 //! services that use the object. If that does not decide, an administrator must.
 use std::collections::BTreeSet;
 
-use super::grants::is_stack;
-use super::object::{fixed_start, is_ambiguous, is_named_after, mount_source, prefixes};
-use super::{AuditEntry, AuditOutcome, Grants, Object, ObjectKind, Owner};
+use crate::access::grants::is_stack;
+use crate::access::names::{fixed_start, is_ambiguous, is_named_after, mount_source, prefixes};
+use crate::access::{AuditEntry, AuditOutcome, Grants, ObjectKind, Owner};
 use crate::spec::has_placeholder;
-use crate::state::{ClusterState, Service};
+use crate::state::{ClusterState, Object, Service};
 
 const IMAGE_ACTIONS: [&str; 3] = ["image upload", "image tag", "image pull"];
 
