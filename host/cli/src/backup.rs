@@ -113,6 +113,12 @@ mod tests {
     }
 
     #[test]
+    fn a_backup_of_version_0_5_opens_with_a_file_in_utf16_without_a_mark() {
+        assert!(open_with("ok", "o\0k\0\n\0").is_ok());
+        assert!(open_with("ok", "\0o\0k").is_ok());
+    }
+
+    #[test]
     fn a_mark_matters_neither_in_the_backup_nor_in_the_file() {
         assert!(open_with("\u{feff}sesame", "sesame\n").is_ok());
         assert!(open_with("sesame", "\u{feff}sesame\n").is_ok());

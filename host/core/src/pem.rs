@@ -50,7 +50,7 @@ pub fn read(source: impl Read, bytes_max: usize) -> io::Result<String> {
     }
 
     // The comments between the blocks can have any encoding.
-    let text = text::decode(&bytes).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into());
+    let text = text::decode_lossy(&bytes);
     let pem = clean(&text).map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))?;
     if pem.len() > bytes_max {
         return Err(too_large());

@@ -6,6 +6,8 @@
 //! tasks get them byte for byte.
 use std::io::{self, Read};
 
+use encoding_rs::UTF_8;
+
 use crate::units::format_size;
 
 const MARK: char = '\u{feff}';
@@ -30,15 +32,28 @@ pub fn read(source: impl Read, bytes_max: u64) -> io::Result<String> {
     decode(&bytes)
 }
 
-/// Returns the content of a file in UTF-8 or UTF-16 as clean text. See [`read`] for the error.
+/// Returns the content of a file as clean text. It is in UTF-8, or in UTF-16 with a byte order mark. See [`read`]
+/// for the error.
 pub fn decode(bytes: &[u8]) -> io::Result<String> {
-    // Without a mark, the zero byte of the first character shows UTF-16, as in YAML 1.2, section 5.2.
-    match bytes {
-        [0xff, 0xfe, 0, 0, ..] | [0, 0, 0xfe, 0xff, ..] => Err(invalid("the file is in UTF-32")),
-        [0xff, 0xfe, ..] | [1..=0x7f, 0, ..] => utf16(bytes, u16::from_le_bytes),
-        [0xfe, 0xff, ..] | [0, 1..=0x7f, ..] => utf16(bytes, u16::from_be_bytes),
-        _ => utf8(bytes),
-    }
+    let (text, encoding, has_errors) = UTF_8.decode(bytes);
+    let text = clean(&text);
+
+    // No text has a zero, and a file in UTF-32, or in UTF-16 without a mark, has many.
+    let is_invalid = |c: char| c == '\0' || (has_errors && c == char::REPLACEMENT_CHARACTER);
+    let Some(index) = text.lines().position(|line| line.contains(is_invalid)) else {
+        return Ok(text);
+    };
+    let message = format!(
+        "line {} is not text in {}: save the file as UTF-8",
+        index + 1,
+        encoding.name()
+    );
+    Err(io::Error::new(io::ErrorKind::InvalidData, message))
+}
+
+/// Like [`decode`], but replaces invalid bytes. It is for files whose comments can have any encoding.
+pub fn decode_lossy(bytes: &[u8]) -> String {
+    clean(&UTF_8.decode(bytes).0)
 }
 
 /// Removes byte order marks, and ends every line with LF.
@@ -59,44 +74,6 @@ pub fn clean(text: &str) -> String {
     cleaned
 }
 
-fn utf8(bytes: &[u8]) -> io::Result<String> {
-    match std::str::from_utf8(bytes) {
-        Ok(text) => Ok(clean(text)),
-        Err(error) => {
-            let before = String::from_utf8_lossy(&bytes[..error.valid_up_to()]);
-            Err(invalid_after(&before, "UTF-8"))
-        }
-    }
-}
-
-fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> io::Result<String> {
-    let (pairs, half) = bytes.as_chunks();
-    let mut text = String::with_capacity(pairs.len());
-
-    for character in char::decode_utf16(pairs.iter().copied().map(unit)) {
-        match character {
-            Ok(character) => text.push(character),
-            Err(_) => return Err(invalid_after(&text, "UTF-16")),
-        }
-    }
-
-    if !half.is_empty() {
-        return Err(invalid_after(&text, "UTF-16"));
-    }
-    Ok(clean(&text))
-}
-
-/// The error for the bytes that follow the valid text `before`.
-fn invalid_after(before: &str, encoding: &str) -> io::Error {
-    let line = clean(&format!("{before}?")).lines().count();
-    invalid(&format!("line {line} is not valid {encoding}"))
-}
-
-fn invalid(problem: &str) -> io::Error {
-    let message = format!("{problem}: save the file as UTF-8");
-    io::Error::new(io::ErrorKind::InvalidData, message)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -109,17 +86,17 @@ mod tests {
 
     #[test]
     fn every_way_to_save_a_text_gives_the_same_result() {
-        for mark in ["", "\u{feff}"] {
-            for line_end in ["\n", "\r\n", "\r"] {
-                for text in [CLEAN, CLEAN.trim_end()] {
-                    let text = format!("{mark}{}", text.replace('\n', line_end));
-                    for bytes in [
-                        text.clone().into_bytes(),
-                        in_utf16(&text, u16::to_le_bytes),
-                        in_utf16(&text, u16::to_be_bytes),
-                    ] {
-                        assert_eq!(decode(&bytes).unwrap(), CLEAN, "{bytes:?}");
-                    }
+        for line_end in ["\n", "\r\n", "\r"] {
+            for text in [CLEAN, CLEAN.trim_end()] {
+                let text = text.replace('\n', line_end);
+                let marked = format!("{MARK}{text}");
+                for bytes in [
+                    in_utf16(&marked, u16::to_le_bytes),
+                    in_utf16(&marked, u16::to_be_bytes),
+                    marked.into_bytes(),
+                    text.into_bytes(),
+                ] {
+                    assert_eq!(decode(&bytes).unwrap(), CLEAN, "{bytes:?}");
                 }
             }
         }
@@ -140,10 +117,11 @@ mod tests {
     #[test]
     fn another_encoding_is_refused_with_its_line() {
         for (bytes, problem) in [
-            (&b"a\r\nb\r\xe9"[..], "line 3 is not valid UTF-8"),
-            (b"\xff\xfea\0\n\0b", "line 2 is not valid UTF-16"),
-            (b"\xff\xfe\0\xd8a\0", "line 1 is not valid UTF-16"),
-            (b"\xff\xfe\0\0a\0\0\0", "the file is in UTF-32"),
+            (&b"a\r\nb\r\xe9"[..], "line 3 is not text in UTF-8"),
+            (b"\xff\xfea\0\n\0b", "line 2 is not text in UTF-16LE"),
+            (b"\xff\xfe\0\xd8a\0", "line 1 is not text in UTF-16LE"),
+            (b"\xff\xfe\0\0a\0\0\0", "line 1 is not text in UTF-16LE"),
+            (b"a\0=\0b\0", "line 1 is not text in UTF-8"),
         ] {
             let error = decode(bytes).unwrap_err().to_string();
             assert_eq!(error, format!("{problem}: save the file as UTF-8"));

@@ -339,7 +339,7 @@ mod tests {
                 "trailing comma at line 2 column 13",
             ),
             (b"{}\n{}", "trailing characters at line 2"),
-            (b"{\"a\":\"\xe9\"}", "line 1 is not valid UTF-8"),
+            (b"{\"a\":\"\xe9\"}", "line 1 is not text in UTF-8"),
             (br#""hush""#, "the content must be a JSON object"),
             (br#"{"auths":"hush"}"#, "'auths' must be a JSON object"),
             (br#"{"credsStore":7}"#, "'credsStore' must be a string"),

@@ -1,12 +1,13 @@
 //! Stops a build whose tasks or steps would miss a file that Docker copies, and that `context` leaves out.
 //!
 //! Most such files only get a note, because `COPY . .` takes them by accident, as it does `.git`.
+use minicloud_core::text::decode_lossy;
 use minicloud_shell::{Program, path};
 
 use super::tools::Place;
 use super::{Base, Evaluator, KEYS, Stage, matches};
 use crate::programs::sandbox::Absent;
-use crate::programs::tree::{Entry, Tree, text_of};
+use crate::programs::tree::{Entry, Tree};
 
 pub(super) const LEFT_OUT: &str = "COPY leaves out these secrets and files of this machine; '!PATH' in .dockerignore includes one";
 const UNTRACKED: &str =
@@ -185,7 +186,7 @@ fn bundled_names(file: &str, tree: &Tree) -> Vec<String> {
     };
 
     let content = Entry::Disk(real.clone()).content().unwrap_or_default();
-    let mut names = names_in(&text_of(&content));
+    let mut names = names_in(&decode_lossy(&content));
     names.retain(|name| is_bundled(name) && !replaced.contains(name));
     names
 }

@@ -4,12 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
 use anyhow::{Context, bail, ensure};
+use minicloud_core::text::decode_lossy;
 use minicloud_shell::path;
 use regex::{Captures, Regex};
 
 use super::syntax::{Directive, parse};
 use crate::dockerfile::matches;
-use crate::programs::tree::{Entry, Tree, text_of};
+use crate::programs::tree::{Entry, Tree};
 
 const MAIN_FILE: &str = "/etc/nginx/nginx.conf";
 pub const TEMPLATES: &str = "/etc/nginx/templates";
@@ -202,5 +203,5 @@ fn text(tree: &Tree, file: &str) -> anyhow::Result<String> {
     let bytes = entry
         .content()
         .with_context(|| format!("cannot read {file}"))?;
-    Ok(text_of(&bytes))
+    Ok(decode_lossy(&bytes))
 }

@@ -71,7 +71,7 @@ impl Tree {
 
     /// Invalid bytes become replacement characters, because the tools that read such files accept them.
     pub fn text(&self, path: &str) -> Option<String> {
-        Some(text_of(&self.get(path)?.content().ok()?))
+        Some(text::decode_lossy(&self.get(path)?.content().ok()?))
     }
 
     pub fn untracked_env_files(&self) -> Vec<String> {
@@ -250,10 +250,6 @@ impl Tree {
         }
         Ok(())
     }
-}
-
-pub fn text_of(bytes: &[u8]) -> String {
-    text::decode(bytes).unwrap_or_else(|_| text::clean(&String::from_utf8_lossy(bytes)))
 }
 
 pub fn on_disk(root: &Path, path: &str) -> PathBuf {

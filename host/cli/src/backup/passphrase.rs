@@ -72,12 +72,17 @@ fn clean(bytes: &[u8]) -> anyhow::Result<Zeroizing<String>> {
     without_line_breaks(&Zeroizing::new(text::decode(bytes)?)).context("the passphrase is empty")
 }
 
-/// Returns the clean passphrase, followed by what version 0.3 can have used instead.
+/// Returns the clean passphrase, followed by what a release can have used instead.
 ///
-/// That version kept a byte order mark, and CR between the lines.
+/// Version 0.3 kept a byte order mark, and CR between the lines. 0.4 and 0.5 read UTF-16 without a mark.
 fn candidates(bytes: &[u8]) -> anyhow::Result<Vec<Zeroizing<String>>> {
     let literal = str::from_utf8(bytes).ok().and_then(without_line_breaks);
-    let clean = match (clean(bytes), &literal) {
+    let mark: &[u8] = match bytes {
+        [1..=0x7f, 0, ..] => b"\xff\xfe",
+        [0, 1..=0x7f, ..] => b"\xfe\xff",
+        _ => b"",
+    };
+    let clean = match (clean(&Zeroizing::new([mark, bytes].concat())), &literal) {
         (Ok(clean), _) => clean,
         (Err(_), Some(literal)) => literal.clone(),
         (Err(error), None) => return Err(error),

@@ -140,7 +140,9 @@ impl Set {
             .map(|path| content::read(FileKind::Secret, "of the client", &path));
         let secret = secret
             .transpose()?
-            .map(|bytes| minicloud_core::text::clean(&String::from_utf8_lossy(&bytes)));
+            .map(|bytes| minicloud_core::text::decode(&bytes))
+            .transpose()
+            .context("invalid client secret")?;
         if secret
             .as_ref()
             .is_some_and(|text| text.trim().is_empty() || text.trim().contains(char::is_control))

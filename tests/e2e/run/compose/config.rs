@@ -117,6 +117,7 @@ fn files_in_utf_16_are_read_and_a_large_one_is_not_cut() {
     let (cluster, file) = project("");
     let node = &cluster.nodes[0];
     let write = |name: &str, text: &str| {
+        let text = format!("\u{feff}{}", text.trim_start_matches('\u{feff}'));
         let bytes: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
         std::fs::write(cluster.folder().join(name), bytes).unwrap();
     };
