@@ -124,8 +124,10 @@ impl OneOff {
 
 /// The node names the volume for a `VOLUME` after its service.
 async fn remove_volumes(client: &Client, service: &str) {
-    let mut request = RemoveVolume::default();
-    request.purge = true;
+    let mut request = RemoveVolume {
+        purge: true,
+        ..RemoveVolume::default()
+    };
 
     let prefix = format!("{service}-");
     let mut volumes = client.volumes().await.unwrap_or_default();

@@ -125,7 +125,6 @@ fn alert_of(problem: &Problem) -> Alert {
         kind: problem.kind.clone(),
         subject: problem.subject.clone(),
         name: problem.name.clone(),
-        ..Alert::default()
     }
 }
 

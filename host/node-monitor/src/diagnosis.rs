@@ -261,7 +261,6 @@ impl Finding {
             name,
             summary: self.summary,
             advice: self.advice,
-            ..Problem::default()
         }
     }
 }

@@ -95,7 +95,6 @@ fn compare_tasks(
                 task: before.task_name(task),
                 from: node_name(before, task.node.unwrap_or_default()),
                 to: node_name(after, next.node.unwrap_or_default()),
-                ..TaskMove::default()
             }),
             // A global service just has one task less.
             None if matches!(slot, Slot::Node(_)) && !new.is_empty() => {}
@@ -183,7 +182,6 @@ fn compare_volumes(before: &ClusterState, after: &ClusterState, forecast: &mut F
                 volume: name.clone(),
                 from: node_name(before, from),
                 to: node_name(after, to),
-                ..VolumeMove::default()
             });
         }
 

@@ -49,7 +49,6 @@ impl Settings {
                     name: name.clone(),
                     old,
                     new,
-                    ..SettingDifference::default()
                 });
             }
         }

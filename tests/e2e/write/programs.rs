@@ -21,12 +21,14 @@ fn cluster() -> Cluster {
 }
 
 fn with_image(cluster: Cluster) -> Cluster {
-    let mut process = Process::default();
-    process.programs = ["upper", "fail", "trap-now", "head", "serve"]
-        .map(str::to_owned)
-        .into();
-    process.entrypoint = vec!["/entry.sh".to_owned()];
-    process.command = Process::shell_form("serve $PORT");
+    let mut process = Process {
+        programs: ["upper", "fail", "trap-now", "head", "serve"]
+            .map(str::to_owned)
+            .into(),
+        entrypoint: vec!["/entry.sh".to_owned()],
+        command: Process::shell_form("serve $PORT"),
+        ..Process::default()
+    };
     process.env.insert("PORT".to_owned(), "3000".to_owned());
     process.folder = "/app".to_owned();
 

@@ -23,8 +23,10 @@ pub struct Audit {
 
 impl Audit {
     pub async fn run(self, client: &Client) -> anyhow::Result<()> {
-        let mut query = AuditQuery::default();
-        query.since_ms = self.since.map(|since| since.at_ms(milliseconds_now()));
+        let mut query = AuditQuery {
+            since_ms: self.since.map(|since| since.at_ms(milliseconds_now())),
+            ..AuditQuery::default()
+        };
         self.listing.print(client.audit(&query).await?)
     }
 }

@@ -90,8 +90,10 @@ impl Build {
     }
 
     fn options(&self) -> anyhow::Result<Options> {
-        let mut options = Options::default();
-        options.args = self.build_arg.iter().cloned().collect();
+        let mut options = Options {
+            args: self.build_arg.iter().cloned().collect(),
+            ..Options::default()
+        };
         (options.target, options.skip) = (self.target.clone(), self.skip.clone());
         options.dockerfile = match &self.file {
             Some(file) => Dockerfile::Path(std::path::absolute(file)?),

@@ -41,7 +41,6 @@ impl Forecast {
             .forecast(&ForecastQuery {
                 nodes: self.nodes.join(","),
                 drain: self.drain,
-                ..ForecastQuery::default()
             })
             .await?;
         match self.format {

@@ -89,7 +89,6 @@ impl Preview {
                 let change = UpdatePreview {
                     expires_in_ms: update.expires,
                     new_link: update.new_link,
-                    ..UpdatePreview::default()
                 };
                 let changed = client
                     .update_preview(&preview.origin, &preview.name, &change)

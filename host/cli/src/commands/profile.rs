@@ -79,7 +79,6 @@ impl Profile {
 
         let query = ProfileQuery {
             duration_ms: Some(self.duration),
-            ..ProfileQuery::default()
         };
         let profile = client.profile(&name, &query).await?;
         warn(&profile.warnings);

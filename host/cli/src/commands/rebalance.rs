@@ -36,7 +36,6 @@ impl Rebalance {
         let moves = client
             .rebalance(&Request {
                 dry_run: self.dry_run,
-                ..Request::default()
             })
             .await?;
         if moves.is_empty() {

@@ -162,7 +162,6 @@ impl Set {
             groups_claim: self.groups_claim,
             roots: roots.transpose()?,
             session_life_ms: self.session,
-            ..SetProvider::default()
         };
         warn(&client.set_sso_provider(&request).await?.warnings);
         say!("{}", provider(&client.sso().await?));
@@ -180,14 +179,12 @@ impl Allow {
             stacks: self.stack,
             hosts: self.hosts,
             ports: self.ports,
-            ..Grants::default()
         });
         let rule = SsoRule {
             who: self.who,
             grants,
             routes: self.routes,
             previews: self.previews,
-            ..SsoRule::default()
         };
 
         warn(&client.put_sso_rule(&rule).await?.warnings);

@@ -52,7 +52,7 @@ impl Tap {
                 }
                 Ok(Some(Ok(TapLine::Missed(requests)))) => missed = missed.saturating_add(requests),
                 Ok(Some(Ok(TapLine::Warning(text)))) => warn(&[text]),
-                Ok(Some(Ok(_))) | Err(_) => check_open()?,
+                Err(_) => check_open()?,
                 Ok(Some(Err(_)) | None) => return self.explain_end(client).await,
             }
 

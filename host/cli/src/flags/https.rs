@@ -53,9 +53,7 @@ impl HttpsFlags {
             trusted_proxies: joined(&self.trusted_proxies),
             proxy_protocol: joined(&self.proxy_protocol),
             rate_limit: self.route_rate_limit,
-            ..RouteClientsChange::default()
-        };
-        change
+        }
     }
 
     pub fn change(self) -> HttpsChange {

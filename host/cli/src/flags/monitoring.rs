@@ -33,7 +33,6 @@ impl MonitoringFlags {
             traces_per_second: self.traces_per_second,
             access_log: self.access_log,
             dashboard_host: self.dashboard_host.clone(),
-            ..MonitoringChange::default()
         }
     }
 }

@@ -98,7 +98,6 @@ impl Submission<'_> {
                     group,
                     is_awaited: awaited.contains(&service.key),
                     digest: image.built,
-                    ..DeployService::default()
                 });
             }
         }

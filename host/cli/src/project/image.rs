@@ -210,7 +210,6 @@ pub fn options(loaded: &Loaded, service: &Service, source: &Build) -> Options {
         target: build.target.filter(|target| !target.is_empty()),
         skip: service.skip.clone(),
         dockerfile,
-        ..Options::default()
     }
 }
 

@@ -215,10 +215,12 @@ fn a_token_works_once_and_only_in_time() {
 fn refusals_do_not_displace_changes_and_a_rejected_command_leaves_no_entry() {
     let mut world = cluster(1, 0);
     let audited = |command: Option<Command>| {
-        let mut entry = AuditEntry::default();
-        entry.outcome = command
-            .as_ref()
-            .map_or(AuditOutcome::Refused, |_| AuditOutcome::Allowed);
+        let entry = AuditEntry {
+            outcome: command
+                .as_ref()
+                .map_or(AuditOutcome::Refused, |_| AuditOutcome::Allowed),
+            ..AuditEntry::default()
+        };
         Command::from(AccessCommand::Audit { entry, command })
     };
 

@@ -23,8 +23,10 @@ enum Fault {
 /// Returns the end, and the restarts by the numbers of their nodes. Node 1 is the leader.
 fn run(world: &mut World, fault: Option<(usize, Fault)>) -> (Upgrade, String) {
     let nodes = Vec::from_iter(world.state.nodes.keys().copied());
-    let mut healthy = ProgramStatus::default();
-    healthy.is_healthy = true;
+    let healthy = ProgramStatus {
+        is_healthy: true,
+        ..ProgramStatus::default()
+    };
     let mut statuses = BTreeMap::from_iter(nodes.iter().map(|node| (*node, healthy.clone())));
     let upgrade = Upgrade::new(7, Digest([0; 32]), "9.0.0".into(), nodes[0]);
     world.apply(Command::SetUpgrade(Box::new(upgrade))).unwrap();

@@ -55,7 +55,6 @@ impl Situation {
             } else {
                 room_for(&self.state, service, most)
             },
-            ..Sample::default()
         }
     }
 

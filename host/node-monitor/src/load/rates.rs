@@ -76,7 +76,6 @@ impl Rates {
             errors_per_second: self.errors,
             latency_ms: self.mean().map(|seconds| seconds * 1e3),
             latency_p95_ms: self.quantile(0.95).map(|seconds| seconds * 1e3),
-            ..Traffic::default()
         }
     }
 }

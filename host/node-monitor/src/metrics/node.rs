@@ -190,7 +190,6 @@ impl Metrics {
                         both.map(|(from, to)| [from, label("target", to)].concat()),
                     )
                 }
-                _ => continue,
             };
             if let Some(labels) = labels {
                 family.entry(labels).or_default().add(counts);

@@ -37,9 +37,10 @@ pub fn create_authority() -> Result<UserAuthority, IdentityError> {
         .push(DnType::CommonName, AUTHORITY_NAME);
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign];
 
-    let mut authority = UserAuthority::default();
-    authority.certificate = params.self_signed(&key)?.pem();
-    authority.key = key.serialize_pem();
+    let authority = UserAuthority {
+        certificate: params.self_signed(&key)?.pem(),
+        key: key.serialize_pem(),
+    };
     Ok(authority)
 }
 

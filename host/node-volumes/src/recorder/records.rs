@@ -61,7 +61,6 @@ impl Records<'_> {
                     None => Ok(()),
                 }
             }
-            _ => Err(invalid("the change has an unknown kind")),
         }
     }
 

@@ -47,10 +47,7 @@ pub async fn run(api: State, Path(name): Path<String>) -> Result<Json<RunStarted
             .find(|run| run.template_version > index);
         started.map_or(row.runs.next_number(), |run| run.number)
     });
-    Ok(Json(RunStarted {
-        number,
-        ..RunStarted::default()
-    }))
+    Ok(Json(RunStarted { number }))
 }
 
 #[utoipa::path(
@@ -142,7 +139,6 @@ fn describe(state: &ClusterState, Move { task, from, to, .. }: Move) -> PlannedM
             .flat_map(|row| state.template(row).volumes())
             .cloned()
             .collect(),
-        ..PlannedMove::default()
     }
 }
 

@@ -292,7 +292,6 @@ fn summary(api: &Context, state: &ClusterState, row: &Deployment) -> DeploymentS
         image: step.spec.as_ref().map(|spec| spec.task.image.clone()),
         action: step.action,
         undo: step.undo,
-        ..DeployedService::default()
     };
     DeploymentSummary {
         id: row.id,

@@ -283,7 +283,6 @@ fn summary(api: &Context, state: &ClusterState, row: &Preview, port: u16) -> Pre
     let address = |(service, route): &(&str, &HttpRoute)| PreviewAddress {
         service: (*service).to_owned(),
         url: service::url(&route.host, port, &route.path),
-        ..PreviewAddress::default()
     };
 
     let is_owner = api

@@ -56,7 +56,6 @@ pub async fn show(api: State) -> Result<Json<SsoSummary>, ApiError> {
         redirect_url: provider.map(|it| it.redirect_url.clone()),
         rules: sso.rules.clone(),
         people: people.into_values().collect(),
-        ..SsoSummary::default()
     }))
 }
 

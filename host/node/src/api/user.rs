@@ -227,9 +227,11 @@ async fn put(
     user: User,
     token: Option<LoginToken>,
 ) -> Result<Json<ChangedUser>, ApiError> {
-    let mut changed = ChangedUser::default();
-    changed.user = summary(api, &user);
-    changed.token = token.map(|token| token.to_string());
+    let mut changed = ChangedUser {
+        user: summary(api, &user),
+        token: token.map(|token| token.to_string()),
+        ..ChangedUser::default()
+    };
     let public = super::public_address::for_login(&api.cluster()?.state(), api.own_id());
     changed.address = public.unwrap_or_else(|| api.peers.local().address().to_string());
 
@@ -278,9 +280,10 @@ fn new_token(api: &Context, state: &ClusterState, user: &mut User) -> Result<Log
     let authority = certificate_from_pem(settings.ca_certificate.as_bytes())?;
     let token = LoginToken::generate(fingerprint(&authority));
 
-    let mut pending = PendingLogin::default();
-    pending.secret_hash = token.secret_hash();
-    pending.expires_at = api.clock.now() + LOGIN_TOKEN_LIFE;
+    let pending = PendingLogin {
+        secret_hash: token.secret_hash(),
+        expires_at: api.clock.now() + LOGIN_TOKEN_LIFE,
+    };
     user.token = Some(pending);
     Ok(token)
 }

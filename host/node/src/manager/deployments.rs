@@ -148,8 +148,10 @@ async fn watch_group(
         };
     }
 
-    let mut failure = DeploymentFailure::default();
-    failure.causes = causes;
+    let mut failure = DeploymentFailure {
+        causes,
+        ..DeploymentFailure::default()
+    };
     if let Some((task, name, error)) = first_failed_task(&cluster.state(), row) {
         let lines = timeout(DEPLOYMENT_LOG_TIMEOUT, chores.last_lines(task)).await;
         (failure.task, failure.log) = (Some((name, error)), lines.unwrap_or_default());

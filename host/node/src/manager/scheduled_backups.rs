@@ -148,13 +148,8 @@ async fn back_up(
         url: format!("{}/{name}", plan.url),
         at,
         bytes,
-        ..SavedBackup::default()
     });
-    Ok(BackupOutcome {
-        last,
-        problem,
-        ..BackupOutcome::default()
-    })
+    Ok(BackupOutcome { last, problem })
 }
 
 /// Returns `None` if the server does not say. The next backup then shows the reason.

@@ -48,8 +48,10 @@ impl Checks {
         let machine = tokio::task::spawn_blocking(move || machine::check(&data_dir));
         let (machine, network) = tokio::join!(machine, self.network());
 
-        let mut checkup = Checkup::default();
-        checkup.findings = [network, self.ports(), machine.unwrap_or_default()].concat();
+        let mut checkup = Checkup {
+            findings: [network, self.ports(), machine.unwrap_or_default()].concat(),
+            ..Checkup::default()
+        };
         for finding in &mut checkup.findings {
             finding.node.clone_from(&self.hostname);
         }

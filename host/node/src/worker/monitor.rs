@@ -100,7 +100,6 @@ impl Reporter {
             export_problem: self.exporter.problem(),
             export_rejection: self.exporter.rejection(),
             dropped: self.exporter.dropped.load(Ordering::Relaxed),
-            ..Report::default()
         }
     }
 
@@ -151,14 +150,7 @@ impl Reporter {
         {
             let (problem, backup) = (copies.problem(id), copies.backup_progress(id));
             if problem.is_some() || backup.is_some() {
-                reports.insert(
-                    id,
-                    VolumeReport {
-                        problem,
-                        backup,
-                        ..VolumeReport::default()
-                    },
-                );
+                reports.insert(id, VolumeReport { problem, backup });
             }
         }
         reports

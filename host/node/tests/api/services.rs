@@ -295,8 +295,7 @@ async fn a_volume_is_created_and_mounted_and_cannot_be_removed_while_in_use() {
     );
     assert!(folder.join("row").exists(), "the data is kept");
 
-    let mut purge = minicloud_client::types::RemoveVolume::default();
-    purge.purge = true;
+    let purge = minicloud_client::types::RemoveVolume { purge: true };
     let purged = world.client.remove_volume("data", &purge).await;
     assert_eq!(purged.unwrap().kept, None);
     assert!(!folder.exists(), "the data is removed");

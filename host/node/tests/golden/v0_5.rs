@@ -113,8 +113,10 @@ fn copy_commands() -> [CopiesCommand; 6] {
         Retire(node),
     ];
 
-    let mut defaults = VolumeDefaultsChange::default();
-    defaults.keep_deleted_ms = Some(9);
+    let defaults = VolumeDefaultsChange {
+        keep_deleted_ms: Some(9),
+        ..VolumeDefaultsChange::default()
+    };
     let mut filled = Filled::default();
     (filled.volume, filled.keeps_replaced) = (volume, true);
     let mut undelete = Undelete::default();

@@ -55,7 +55,6 @@ pub fn clones(
             source,
             target,
             is_scrubbed,
-            ..VolumeClone::default()
         });
     }
     Ok(clones)

@@ -68,8 +68,10 @@ impl<'a> Steps<'a> {
         files.extend(python.support.clone());
         files.insert(INPUT.to_owned(), program.input.clone().unwrap_or_default());
 
-        let mut process = Process::default();
-        process.entrypoint = Process::shell_form(&format!("exec \"$0\" \"$@\" < /.image/{INPUT}"));
+        let mut process = Process {
+            entrypoint: Process::shell_form(&format!("exec \"$0\" \"$@\" < /.image/{INPUT}")),
+            ..Process::default()
+        };
         (process.command, process.env) = (program.args.clone(), program.env.clone());
         (process.folder, process.programs) = (program.folder.clone(), python.report.programs());
         let image = programs::image(python.component.clone(), files, &process)?;

@@ -14,9 +14,11 @@ const OUTPUT: &str = ".bytecode";
 /// No code of the project runs.
 pub fn add(files: &mut Files, process: &Process, work: &Work, job: &Job) -> anyhow::Result<()> {
     let list = format!("{SUPPORT_FOLDER}/{LIST}");
-    let mut step = Process::default();
-    step.command = vec!["node".to_owned(), format!("/.image/{list}")];
-    step.folder = "/".to_owned();
+    let mut step = Process {
+        command: vec!["node".to_owned(), format!("/.image/{list}")],
+        folder: "/".to_owned(),
+        ..Process::default()
+    };
     (step.programs, step.package) = (process.programs.clone(), process.package.clone());
     let image = programs::image(minicloud_bundled::node(), files.clone(), &step)?;
 

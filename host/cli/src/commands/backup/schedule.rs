@@ -106,7 +106,6 @@ impl Schedule {
             all_volumes: self.all_volumes || (is_default && super::omits_volumes(client).await?),
             no_volumes: self.no_volumes,
             take_over: self.take_over,
-            ..SetBackupSchedule::default()
         };
         client.set_backup_schedule(&request).await?;
         self.first_backup(client).await

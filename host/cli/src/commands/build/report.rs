@@ -56,7 +56,6 @@ mod tests {
         World {
             imports: names(imports),
             exports: names(exports),
-            ..World::default()
         }
     }
 

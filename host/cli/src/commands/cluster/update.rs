@@ -70,10 +70,12 @@ impl Update {
             https: self.https.change(),
             acme: self.acme.change()?,
         };
-        let mut volumes = VolumeDefaultsChange::default();
-        volumes.copies = self.volume_copies;
-        volumes.replace_after_ms = self.volume_replace_after;
-        volumes.keep_deleted_ms = self.volume_keep_deleted;
+        let mut volumes = VolumeDefaultsChange {
+            copies: self.volume_copies,
+            replace_after_ms: self.volume_replace_after,
+            keep_deleted_ms: self.volume_keep_deleted,
+            ..VolumeDefaultsChange::default()
+        };
 
         let mut settings = UpdateSettings::from(change.clone());
         (settings.route_clients, settings.volumes) = (clients.clone(), volumes);

@@ -34,7 +34,7 @@ impl Build {
             services: self.services.clone(),
             ..Wanted::default()
         };
-        let mut loaded = args.load()?;
+        let loaded = args.load()?;
         let mut project = args.translate(&loaded, Flavour::Compose, wanted)?;
         print_warnings(&project);
         if !project.services.iter().any(is_built) {

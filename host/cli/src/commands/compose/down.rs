@@ -200,8 +200,10 @@ impl Down {
     }
 
     async fn remove_volume(&self, client: &Client, name: &str) -> anyhow::Result<()> {
-        let mut request = RemoveVolume::default();
-        request.purge = self.purge;
+        let mut request = RemoveVolume {
+            purge: self.purge,
+            ..RemoveVolume::default()
+        };
         let removed = client.remove_volume(name, &request).await?;
 
         eprintln!("Volume {name}  removed");

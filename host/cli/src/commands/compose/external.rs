@@ -17,8 +17,10 @@ pub async fn label_volumes(
 ) -> anyhow::Result<()> {
     for volume in client.volumes().await? {
         let name = &volume.name;
-        let mut request = ExternalVolume::default();
-        request.is_external = external.contains(&format!("volume/{name}"));
+        let mut request = ExternalVolume {
+            is_external: external.contains(&format!("volume/{name}")),
+            ..ExternalVolume::default()
+        };
         let is_declared = owner.declared.iter().any(|it| it.volumes.contains(name));
         let must_change = match volume.labels.contains_key(EXTERNAL_LABEL) {
             true => is_declared && !request.is_external,

@@ -44,7 +44,7 @@ impl Up {
             ..Wanted::default()
         };
         let args = self.project.within(outer);
-        let (mut loaded, mut project) = args.checked(wanted)?;
+        let (loaded, mut project) = args.checked(wanted)?;
         if project.services.is_empty() {
             bail!("project {} has no services to start", project.name);
         }

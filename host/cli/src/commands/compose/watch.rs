@@ -53,7 +53,7 @@ pub struct Watcher(Watched);
 impl Watch {
     pub fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
         let args = self.project.within(outer);
-        let (mut loaded, mut project) = args.checked(Wanted {
+        let (loaded, mut project) = args.checked(Wanted {
             services: self.services.clone(),
             ..Wanted::default()
         })?;

@@ -65,7 +65,7 @@ impl Deploy {
                 ..ProjectOptions::default()
             },
         };
-        let mut loaded = args.load()?;
+        let loaded = args.load()?;
         let wanted = Wanted {
             profiles: vec![scrub::PROFILE.to_owned()],
             ..Wanted::default()

@@ -165,10 +165,7 @@ impl Verify {
             )
         })?;
         let bucket = bucket::open(&backup.url, &self.passphrase).await?;
-        let request = VerifyBackup {
-            bucket,
-            ..VerifyBackup::default()
-        };
+        let request = VerifyBackup { bucket };
         let result = client.verify_volume_backup(name, &request).await?;
 
         match self.format {

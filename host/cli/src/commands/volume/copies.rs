@@ -79,9 +79,7 @@ impl CopyFlags {
             copies: self.copies,
             min_copies: self.min_copies,
             spread: self.spread,
-            ..CopiesChange::default()
-        };
-        change
+        }
     }
 }
 

@@ -68,8 +68,10 @@ pub struct Undelete {
 impl Purge {
     /// Says what is kept.
     pub async fn remove(&self, client: &Client, name: &str) -> Result<(), ClientError> {
-        let mut request = RemoveVolume::default();
-        request.purge = self.purge;
+        let mut request = RemoveVolume {
+            purge: self.purge,
+            ..RemoveVolume::default()
+        };
         let removed = client.remove_volume(name, &request).await?;
 
         warn(&removed.warnings);

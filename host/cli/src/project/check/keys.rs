@@ -119,6 +119,5 @@ fn paths(setting: Setting) -> &'static [&'static str] {
             "x-minicloud.update_max_error_rate",
             "x-minicloud.update_max_latency",
         ],
-        _ => &[],
     }
 }

@@ -47,7 +47,6 @@ pub(super) async fn next(
     let query = DeploymentQuery {
         id: Some(last.id),
         after: Some(last.revision),
-        ..DeploymentQuery::default()
     };
     let found = persist(async || client.deployments(&last.stack, &query).await).await?;
     Ok(found.unwrap_or_default().pop())

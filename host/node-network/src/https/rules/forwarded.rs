@@ -62,8 +62,10 @@ mod tests {
 
     #[test]
     fn the_client_is_the_last_address_that_is_not_a_trusted_proxy() {
-        let mut settings = RouteClients::default();
-        settings.trusted_proxies = vec!["10.0.0.0/8".parse().unwrap()];
+        let settings = RouteClients {
+            trusted_proxies: vec!["10.0.0.0/8".parse().unwrap()],
+            ..RouteClients::default()
+        };
 
         for (values, expected) in [
             (&["192.0.2.1"][..], "192.0.2.1"),

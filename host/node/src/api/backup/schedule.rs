@@ -34,7 +34,6 @@ pub async fn get(api: State) -> Result<Json<BackupSchedule>, ApiError> {
         plan: backups.plan.clone(),
         outcome: backups.outcome.clone(),
         next_at_ms: backups.due_at(api.clock.now()),
-        ..BackupSchedule::default()
     }))
 }
 
@@ -108,7 +107,6 @@ pub async fn set(
         volumes,
         all_volumes: request.all_volumes || is_misread,
         no_volumes: request.no_volumes,
-        ..BackupPlan::default()
     };
     change(
         &api,

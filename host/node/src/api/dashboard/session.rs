@@ -108,7 +108,6 @@ pub async fn offer(
         code,
         url,
         warnings,
-        ..DashboardLogin::default()
     }))
 }
 

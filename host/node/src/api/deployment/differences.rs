@@ -202,7 +202,6 @@ fn compare(state: &ClusterState, old: &Specs, new: &Specs) -> Vec<ServiceDiffere
                 service: (*name).to_owned(),
                 change: change.to_owned(),
                 settings,
-                ..ServiceDifference::default()
             });
         }
     }

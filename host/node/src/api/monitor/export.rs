@@ -56,7 +56,6 @@ pub(super) async fn metrics(shared: &Shared) -> (Metrics, Timestamp) {
             voters: cluster.voters().len(),
             has_leader: leadership.leader.is_some() && situation.missing_managers.is_empty(),
             is_leader: leadership.leading,
-            ..Raft::default()
         };
         of_cluster = Some((situation, raft));
     }

@@ -140,7 +140,6 @@ fn describe(api: &Context, situation: &Situation, leader: Option<NodeId>) -> Ove
         routes: routes(api, situation),
         certificates: certificate::listed(state, situation.now),
         problems: situation.problems(),
-        ..Overview::default()
     }
 }
 
@@ -172,7 +171,6 @@ fn of_node(
         memory_bytes: load.and_then(|load| load.report.usage.memory_bytes),
         disk_free_bytes: disk.map(|disk| disk.free_bytes),
         disk_total_bytes: disk.map(|disk| disk.total_bytes),
-        ..NodeFacts::default()
     };
     NodeOverview::new(node::summary(api, node, &[(node.id, status)].into()), facts)
 }
@@ -211,7 +209,6 @@ fn of_service(api: &Context, situation: &Situation, service: &Service) -> Servic
         requests_queued: load.queued,
         cores_used: load.cores,
         memory_bytes: load.memory_bytes,
-        ..ServiceFacts::default()
     };
     ServiceOverview::new(summary, facts)
 }
@@ -227,7 +224,6 @@ fn stacks(api: &Context, state: &ClusterState) -> Vec<StackOverview> {
         is_own: api
             .limits()
             .is_none_or(|grants| grants.check_deploys(state, &newest.stack).is_ok()),
-        ..StackOverview::default()
     });
     stacks.collect()
 }
@@ -239,7 +235,6 @@ fn calls(Situation { state, load, .. }: &Situation) -> Vec<Call> {
             from: name(*from)?,
             to: name(*to)?,
             traffic: rates.traffic(),
-            ..Call::default()
         })
     });
 
@@ -283,7 +278,6 @@ fn routes(api: &Context, situation: &Situation) -> Vec<RouteOverview> {
             service: service.spec.name.clone(),
             url: port.map(|port| service::url(&route.host, port, &route.path)),
             problem: situation.uncertified.get(&route.host).cloned(),
-            ..RouteOverview::default()
         }));
     }
     routes.sort_by(|a, b| (&a.host, &a.path, &a.service).cmp(&(&b.host, &b.path, &b.service)));
@@ -330,7 +324,6 @@ fn page(
         tasks: shown
             .map(|row| task::summary(state, row, &BTreeMap::new()))
             .collect(),
-        ..TaskPage::default()
     }
 }
 

@@ -187,7 +187,6 @@ impl Callers {
             path: is_http.then(|| record.path.clone()),
             status: record.status,
             duration_us: record.duration_us,
-            ..TappedRequest::default()
         }
     }
 }

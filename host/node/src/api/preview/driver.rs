@@ -174,7 +174,6 @@ async fn compact(api: &Context, row: &Preview) -> Result<(), ApiError> {
             let request = RunSql {
                 sql: statement.to_owned(),
                 write: true,
-                ..RunSql::default()
             };
             let result = sql::execute(api, &state, service, &request).await?;
             let is_busy = result

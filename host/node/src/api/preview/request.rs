@@ -142,7 +142,6 @@ pub(super) async fn plan(
         resets,
         networks: objects.networks,
         files: objects.files,
-        ..PreviewUpdate::default()
     };
     Ok(Plan {
         update,

@@ -302,7 +302,6 @@ fn identity(provider: &Provider, claims: &Value, more: &Value) -> Result<Identit
         subject,
         email,
         groups,
-        ..Identity::default()
     })
 }
 

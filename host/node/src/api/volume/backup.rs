@@ -131,10 +131,7 @@ pub async fn key(api: State, Path(name): Path<String>) -> Result<Json<BackupKey>
     let volume = state.find_volume(&name)?;
     let key = stored_access(&api, &state, volume).await?.key;
     api.record("volume backup key", &volume.spec.name).await;
-    Ok(Json(BackupKey {
-        key,
-        ..BackupKey::default()
-    }))
+    Ok(Json(BackupKey { key }))
 }
 
 #[utoipa::path(

@@ -247,12 +247,14 @@ pub(in crate::api) fn details(
 
 fn detail(state: &ClusterState, set: &CopySet, node: NodeId, leader: &CopyStatus) -> VolumeCopy {
     let follower = leader.followers.get(&node).cloned().unwrap_or_default();
-    let mut copy = VolumeCopy::default();
-    copy.node = node_name(state, Some(node)).unwrap_or_default();
-    copy.behind_since_ms = set.behind.get(&node).copied();
-    copy.behind_bytes = follower.behind_bytes;
-    copy.repair_traffic_bytes = Some(follower.repair_traffic_bytes).filter(|bytes| *bytes > 0);
-    copy.repair_percent = follower.repair_percent();
+    let mut copy = VolumeCopy {
+        node: node_name(state, Some(node)).unwrap_or_default(),
+        behind_since_ms: set.behind.get(&node).copied(),
+        behind_bytes: follower.behind_bytes,
+        repair_traffic_bytes: Some(follower.repair_traffic_bytes).filter(|bytes| *bytes > 0),
+        repair_percent: follower.repair_percent(),
+        ..VolumeCopy::default()
+    };
 
     let role = match copy.behind_since_ms {
         None if set.leader == node => "leading",

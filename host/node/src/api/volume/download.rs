@@ -43,7 +43,6 @@ pub async fn download(
     let listing = ListFiles {
         path: part.path.clone(),
         depth: Some(0),
-        ..ListFiles::default()
     };
     let found: Vec<VolumeFile> = site.ask(&api, Job::List(listing)).await?;
     let is_file = found.first().is_some_and(|entry| entry.kind == "file");
@@ -89,7 +88,6 @@ async fn archive(
     let request = ExportVolume {
         path: path.to_owned(),
         name: name.map(str::to_owned),
-        ..ExportVolume::default()
     };
     let mut stream = site.start(api, Job::Export(request)).await?;
     let first = site.checked(next_piece(&mut stream).await)?;

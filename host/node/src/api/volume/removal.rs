@@ -44,9 +44,11 @@ pub async fn remove(
         true => Command::ChangeCopies(CopiesCommand::Delete { volume: id }),
         false => Command::RemoveVolume { id },
     };
-    let mut changed = ChangedVolume::default();
-    changed.index = api.change(command).await?.index;
-    changed.kept = kept(&api.cluster()?.state(), id);
+    let mut changed = ChangedVolume {
+        index: api.change(command).await?.index,
+        kept: kept(&api.cluster()?.state(), id),
+        ..ChangedVolume::default()
+    };
 
     if changed.kept.is_none() {
         changed.warnings.extend(wait_for_nodes(&api, volume).await?);

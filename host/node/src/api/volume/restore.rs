@@ -134,8 +134,10 @@ fn plan(
     (name, old): (&str, Option<&Arc<Volume>>),
     source: &Source,
 ) -> Result<Fill, ApiError> {
-    let mut fill = Fill::default();
-    fill.name = old.map_or_else(|| name.to_owned(), |_| replacement_name(name));
+    let mut fill = Fill {
+        name: old.map_or_else(|| name.to_owned(), |_| replacement_name(name)),
+        ..Fill::default()
+    };
     match source {
         Source::Snapshot(snapshot) => {
             (fill.node, fill.copies) = (snapshot.node, snapshot.volume.copies.clone())

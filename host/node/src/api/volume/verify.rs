@@ -58,8 +58,10 @@ pub async fn verify(
 
 fn describe(state: &ClusterState, verified: Verified) -> VerifiedVolume {
     let hostname = |node: &NodeId| node_name(state, Some(*node)).unwrap_or_default();
-    let mut result = VerifiedVolume::default();
-    result.nodes = verified.nodes.iter().map(hostname).collect();
+    let mut result = VerifiedVolume {
+        nodes: verified.nodes.iter().map(hostname).collect(),
+        ..VerifiedVolume::default()
+    };
     result.nodes.sort();
     result.compared_bytes = verified.compared_bytes;
     result.repaired_blocks = verified.repaired_blocks;

@@ -38,7 +38,6 @@ pub async fn current(monitor: &Monitor, cluster: &Cluster, age_max: Duration) ->
             desired,
             uncertified,
             webhook_problem,
-            ..Situation::default()
         }
     })
     .await

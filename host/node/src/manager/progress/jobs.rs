@@ -31,7 +31,6 @@ pub fn schedule(service: &Service) -> Option<ScheduleStatus> {
         is_paused: service.runs.is_paused,
         next_at_ms: service.runs.next_at,
         last_run: service.runs.history.last().cloned(),
-        ..ScheduleStatus::default()
     })
 }
 

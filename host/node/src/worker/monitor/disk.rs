@@ -25,6 +25,5 @@ pub(super) fn measure(folder: &Path, has_space: fn(&File) -> bool) -> Option<Dis
         total_bytes: disk.f_blocks.saturating_mul(disk.f_frsize),
         is_full: !has_space(&folder),
         warning_bytes: *WARNING_BYTES,
-        ..Disk::default()
     })
 }

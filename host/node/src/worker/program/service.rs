@@ -100,14 +100,16 @@ impl ProgramService {
 
     async fn status(&self, id: u64) -> ProgramStatus {
         let program = self.programs.program(id);
-        let mut status = ProgramStatus::default();
-        status.has_program = program.has(FILE) && !program.has(KEPT);
-        status.runs_program = self.running.as_ref() == Some(&program);
-        status.version = env!("CARGO_PKG_VERSION").to_owned();
-        status.has_passed = program.has_passed();
-        status.failure = match &*self.failure.lock() {
-            Some((failed, reason)) if *failed == id => Some(reason.clone()),
-            _ => program.failure(),
+        let mut status = ProgramStatus {
+            has_program: program.has(FILE) && !program.has(KEPT),
+            runs_program: self.running.as_ref() == Some(&program),
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+            has_passed: program.has_passed(),
+            failure: match &*self.failure.lock() {
+                Some((failed, reason)) if *failed == id => Some(reason.clone()),
+                _ => program.failure(),
+            },
+            ..ProgramStatus::default()
         };
 
         let has_session = matches!(*self.session.status().borrow(), SessionStatus::Connected(_));

@@ -38,8 +38,10 @@ pub fn list(top: &File, path: &Path, levels: u32) -> io::Result<Vec<VolumeFile>>
 }
 
 fn describe(path: &Path, found: &Found<'_>) -> io::Result<VolumeFile> {
-    let mut file = VolumeFile::default();
-    file.path = path.to_string_lossy().into_owned();
+    let mut file = VolumeFile {
+        path: path.to_string_lossy().into_owned(),
+        ..VolumeFile::default()
+    };
     let seconds = u64::try_from(found.status.st_mtime).unwrap_or_default();
     let millis = found.status.st_mtime_nsec / 1_000_000;
     file.modified_at_ms = Timestamp(seconds.saturating_mul(1_000).saturating_add(millis));

@@ -188,7 +188,6 @@ async fn services(
                 deploy,
                 defaults,
                 private_variables: private_variables(loaded, service),
-                ..PreviewService::default()
             });
         }
     }

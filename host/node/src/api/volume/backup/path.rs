@@ -45,7 +45,6 @@ impl Claim {
             cluster_epoch: cluster.epoch,
             id: volume.id,
             name: volume.spec.name.clone(),
-            ..OwningVolume::default()
         });
 
         let url = &new.url;

@@ -59,7 +59,6 @@ pub(super) async fn check_no_log(api: &Context, site: &Site, path: &str) -> Resu
         let listing = ListFiles {
             path: format!("{path}{suffix}"),
             depth: Some(0),
-            ..ListFiles::default()
         };
         let found: Vec<VolumeFile> = match site.ask(api, Job::List(listing)).await {
             Ok(found) => found,
