@@ -4,7 +4,7 @@ use std::process::Command;
 /// Vite needs it.
 const VERSION_MIN: [u32; 2] = [20, 19];
 
-pub fn check() -> Result<(), String> {
+pub(crate) fn check() -> Result<(), String> {
     let [major, minor] = VERSION_MIN;
     let advice = format!("install Node.js {major}.{minor} or later to build the web pages");
     let output = Command::new("node").arg("--version").output();

@@ -4,7 +4,7 @@ use std::process::Command;
 
 /// Returns the folder of each crate in `names`. The crates are dependencies of `workspace` for the
 /// platform `target`. Cargo downloads those that are missing.
-pub fn folders<const N: usize>(
+pub(crate) fn folders<const N: usize>(
     workspace: &Path,
     target: &str,
     names: [&str; N],

@@ -1,15 +1,15 @@
 //! What the developer of an application notices: the templates, their database, and the loop of edit and reload.
-pub mod commits;
-pub mod frameworks;
-pub mod go;
-pub mod node_js;
-pub mod previews;
-pub mod reload;
-pub mod sql;
-pub mod stack;
-pub mod takeover;
-pub mod upload;
-pub mod wake;
+pub(crate) mod commits;
+pub(crate) mod frameworks;
+pub(crate) mod go;
+pub(crate) mod node_js;
+pub(crate) mod previews;
+pub(crate) mod reload;
+pub(crate) mod sql;
+pub(crate) mod stack;
+pub(crate) mod takeover;
+pub(crate) mod upload;
+pub(crate) mod wake;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -21,8 +21,8 @@ use crate::cluster::{Cluster, quote};
 /// The servers take turns this often.
 const ROUNDS: usize = 5;
 /// The published port of the database.
-pub const DATABASE_PORT: u16 = 8100;
-pub const DATABASE_VOLUME: &str = "data";
+pub(crate) const DATABASE_PORT: u16 = 8100;
+pub(crate) const DATABASE_VOLUME: &str = "data";
 
 const TEXTS: &str = "VALUES ('milk'), ('bread'), ('tea')";
 /// What the templates need in their environment.
@@ -36,7 +36,7 @@ fn new_project(cluster: &Cluster, template: &str) -> anyhow::Result<PathBuf> {
 }
 
 /// Starts the service `db` on the network `back`, and runs these statements.
-pub fn start_database(cluster: &Cluster, statements: &str) -> anyhow::Result<()> {
+pub(crate) fn start_database(cluster: &Cluster, statements: &str) -> anyhow::Result<()> {
     let node = &cluster.nodes[0];
     node.ok("network create --attachable back")?;
     node.ok(&format!(

@@ -47,7 +47,7 @@ const ATTACKS: &[(&str, &str, &str)] = &[
     ),
 ];
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     let mut figures = writes()?;
 
     let mut cluster = Cluster::with_managers(1)?;
@@ -143,7 +143,7 @@ fn writes_beside_loops(managers: usize) -> anyhow::Result<Vec<f64>> {
 }
 
 /// Measures while an administrator deploys new components without a pause.
-pub fn deployments() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn deployments() -> anyhow::Result<Vec<Figure>> {
     let cluster = Cluster::with_managers(1)?;
     let node = &cluster.nodes[0];
     node.ok(&format!(

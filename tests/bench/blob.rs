@@ -11,7 +11,7 @@ const REPOSITORY: &str = "bench/blob";
 /// How long a registry may send nothing.
 const READ_TIMEOUT: Duration = Duration::from_secs(60);
 
-pub struct Blob {
+pub(crate) struct Blob {
     pub content: Vec<u8>,
     pub digest: String,
 }
@@ -25,7 +25,7 @@ struct Response {
 
 impl Blob {
     /// Creates a blob of random bytes, which cannot be compressed.
-    pub fn random(bytes: usize) -> anyhow::Result<Blob> {
+    pub(crate) fn random(bytes: usize) -> anyhow::Result<Blob> {
         let mut content = vec![0; bytes];
         File::open("/dev/urandom")?.read_exact(&mut content)?;
         Ok(Blob {
@@ -35,7 +35,7 @@ impl Blob {
     }
 
     /// Changes the first bytes, so that no registry has this blob yet.
-    pub fn renew(&mut self) -> anyhow::Result<()> {
+    pub(crate) fn renew(&mut self) -> anyhow::Result<()> {
         const CHANGED_BYTES: usize = 16;
         File::open("/dev/urandom")?.read_exact(&mut self.content[..CHANGED_BYTES])?;
         self.digest = digest(&self.content);
@@ -43,7 +43,7 @@ impl Blob {
     }
 
     /// Pushes the blob and returns how long that took.
-    pub fn push(&self, registry: SocketAddr) -> anyhow::Result<Duration> {
+    pub(crate) fn push(&self, registry: SocketAddr) -> anyhow::Result<Duration> {
         let started = Instant::now();
         let uploads = format!("/v2/{REPOSITORY}/blobs/uploads/");
         let upload = request(registry, "POST", &uploads, &[], 202)?.location()?;
@@ -57,7 +57,7 @@ impl Blob {
 
     /// Pulls the blob into `buffer` and returns how long that took. The content is checked after
     /// that time.
-    pub fn pull(&self, registry: SocketAddr, buffer: &mut [u8]) -> anyhow::Result<Duration> {
+    pub(crate) fn pull(&self, registry: SocketAddr, buffer: &mut [u8]) -> anyhow::Result<Duration> {
         let started = Instant::now();
         let path = format!("/v2/{REPOSITORY}/blobs/{}", self.digest);
         let mut response = request(registry, "GET", &path, &[], 200)?;

@@ -21,7 +21,7 @@ const INTERVAL: Duration = Duration::from_millis(2);
 /// How long a node may take to stop before it is killed.
 const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 
-pub struct Cluster {
+pub(crate) struct Cluster {
     program: PathBuf,
     folder: tempfile::TempDir,
     subnet: Subnet,
@@ -30,7 +30,7 @@ pub struct Cluster {
     pub nodes: Vec<Node>,
 }
 
-pub struct Node {
+pub(crate) struct Node {
     program: PathBuf,
     pub data_dir: PathBuf,
     pub ip: IpAddr,
@@ -40,7 +40,7 @@ pub struct Node {
 
 /// The cache of compiled components that the nodes use.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Cache {
+pub(crate) enum Cache {
     /// A cache that all benchmarks on this machine share.
     Warm,
     /// An empty cache of this cluster.
@@ -51,12 +51,16 @@ pub enum Cache {
 
 impl Cluster {
     /// Starts this many managers with a warm cache.
-    pub fn with_managers(count: usize) -> anyhow::Result<Cluster> {
+    pub(crate) fn with_managers(count: usize) -> anyhow::Result<Cluster> {
         Cluster::start(count, Cache::Warm, "warn")
     }
 
     /// Starts this many managers. `log` is the filter of their logs, as in `MINICLOUD_LOG`.
-    pub fn start(managers: usize, cache: Cache, log: &'static str) -> anyhow::Result<Cluster> {
+    pub(crate) fn start(
+        managers: usize,
+        cache: Cache,
+        log: &'static str,
+    ) -> anyhow::Result<Cluster> {
         let mut cluster = Cluster::prepare(cache, log)?;
         for _ in 0..managers {
             cluster.join("manager")?;
@@ -65,7 +69,7 @@ impl Cluster {
     }
 
     /// Starts a manager and a worker with this binary.
-    pub fn of_two_nodes(program: PathBuf) -> anyhow::Result<Cluster> {
+    pub(crate) fn of_two_nodes(program: PathBuf) -> anyhow::Result<Cluster> {
         let mut cluster = Cluster::empty()?;
         cluster.program = program;
         cluster.join("manager")?;
@@ -74,7 +78,7 @@ impl Cluster {
     }
 
     /// Creates a cluster without nodes. Nodes that are added use the warm cache.
-    pub fn empty() -> anyhow::Result<Cluster> {
+    pub(crate) fn empty() -> anyhow::Result<Cluster> {
         Cluster::prepare(Cache::Warm, "warn")
     }
 
@@ -90,7 +94,7 @@ impl Cluster {
     }
 
     /// Starts a manager on each machine.
-    pub fn on(machines: &Distant) -> anyhow::Result<Cluster> {
+    pub(crate) fn on(machines: &Distant) -> anyhow::Result<Cluster> {
         let mut cluster = Cluster::empty()?;
         for index in 0..MACHINES {
             cluster.add_node_at(Distant::address(index));
@@ -100,7 +104,7 @@ impl Cluster {
     }
 
     /// Starts one more node, which joins with this role.
-    pub fn join(&mut self, role: &str) -> anyhow::Result<()> {
+    pub(crate) fn join(&mut self, role: &str) -> anyhow::Result<()> {
         self.add_node();
         self.start_last(role)
     }
@@ -121,13 +125,13 @@ impl Cluster {
     }
 
     /// Prepares an address and a data directory for one more node, but does not start it.
-    pub fn add_node(&mut self) -> &Node {
+    pub(crate) fn add_node(&mut self) -> &Node {
         let number = self.nodes.len() + 1;
         self.add_node_at(self.subnet.address(number as u8))
     }
 
     /// Like [`Cluster::add_node`], but with this address.
-    pub fn add_node_at(&mut self, ip: IpAddr) -> &Node {
+    pub(crate) fn add_node_at(&mut self, ip: IpAddr) -> &Node {
         let number = self.nodes.len() + 1;
         let cache_dir = match self.cache {
             Cache::Warm => {
@@ -148,12 +152,12 @@ impl Cluster {
     }
 
     /// A folder that is removed with the cluster.
-    pub fn folder(&self) -> &Path {
+    pub(crate) fn folder(&self) -> &Path {
         self.folder.path()
     }
 
     /// The index of the node that runs the only task of a service.
-    pub fn node_of(&self, service: &str) -> anyhow::Result<usize> {
+    pub(crate) fn node_of(&self, service: &str) -> anyhow::Result<usize> {
         let tasks = self.nodes[0].json(&format!("service ps {service}"))?;
         let hostname = tasks[0]["node"].as_str().unwrap_or_default();
         let number: usize = hostname
@@ -164,7 +168,7 @@ impl Cluster {
     }
 
     /// The index of the leader, as the node with the index `witness` sees it.
-    pub fn leader(&self, witness: usize) -> Option<usize> {
+    pub(crate) fn leader(&self, witness: usize) -> Option<usize> {
         let nodes = self.nodes[witness].json("node ls").ok()?;
         let leader = nodes
             .as_array()?
@@ -177,7 +181,7 @@ impl Cluster {
 
     /// Deploys DockerCoins with one worker, but does not wait for its tasks. Its page is on port
     /// 8000.
-    pub fn deploy_dockercoins(&self) -> anyhow::Result<()> {
+    pub(crate) fn deploy_dockercoins(&self) -> anyhow::Result<()> {
         let node = &self.nodes[0];
         node.ok("network create --driver overlay dockercoins")?;
         for command in [
@@ -216,7 +220,7 @@ impl Drop for Cluster {
 
 impl Node {
     /// Prepares a command of `minicloud` for this node.
-    pub fn command(&self, command: &str) -> anyhow::Result<Command> {
+    pub(crate) fn command(&self, command: &str) -> anyhow::Result<Command> {
         let words = shlex::split(command).context("a quote is not closed")?;
         let mut command = Command::new(&self.program);
         command
@@ -229,7 +233,7 @@ impl Node {
     }
 
     /// Runs a command and returns its standard output, or an error if it fails.
-    pub fn ok(&self, command: &str) -> anyhow::Result<String> {
+    pub(crate) fn ok(&self, command: &str) -> anyhow::Result<String> {
         let output = self.command(command)?.output()?;
         if !output.status.success() {
             bail!(
@@ -242,20 +246,20 @@ impl Node {
     }
 
     /// Runs a command and returns how long it took, including the start of its process.
-    pub fn time(&self, command: &str) -> anyhow::Result<Duration> {
+    pub(crate) fn time(&self, command: &str) -> anyhow::Result<Duration> {
         let started = Instant::now();
         self.ok(command)?;
         Ok(started.elapsed())
     }
 
     /// Runs a command with `--format json`.
-    pub fn json(&self, command: &str) -> anyhow::Result<Value> {
+    pub(crate) fn json(&self, command: &str) -> anyhow::Result<Value> {
         let text = self.ok(&format!("{command} --format json"))?;
         Ok(serde_json::from_str(&text)?)
     }
 
     /// The number of tasks of a service that run and whose desired state is `running`.
-    pub fn running(&self, service: &str) -> anyhow::Result<usize> {
+    pub(crate) fn running(&self, service: &str) -> anyhow::Result<usize> {
         let tasks = self.json(&format!("service ps {service}"))?;
         let tasks = tasks.as_array().context("service ps prints no list")?;
         let running = tasks.iter().filter(|task| {
@@ -264,7 +268,7 @@ impl Node {
         Ok(running.count())
     }
 
-    pub fn pid(&self) -> anyhow::Result<Pid> {
+    pub(crate) fn pid(&self) -> anyhow::Result<Pid> {
         let path = self.data_dir.join("minicloud.pid");
         let text = std::fs::read_to_string(&path)?;
         text.trim()
@@ -275,20 +279,20 @@ impl Node {
     }
 
     /// Kills the node's process and returns its id.
-    pub fn kill(&self) -> anyhow::Result<Pid> {
+    pub(crate) fn kill(&self) -> anyhow::Result<Pid> {
         let pid = self.pid()?;
         kill_process(pid, Signal::KILL)?;
         Ok(pid)
     }
 
     /// Like [`http`], for a published port at the address of this node.
-    pub fn http(&self, port: u16, path: &str) -> Option<String> {
+    pub(crate) fn http(&self, port: u16, path: &str) -> Option<String> {
         http(SocketAddr::new(self.ip, port), path)
     }
 }
 
 /// Sends `GET`, and returns the body if the status is 200.
-pub fn http(address: SocketAddr, path: &str) -> Option<String> {
+pub(crate) fn http(address: SocketAddr, path: &str) -> Option<String> {
     let mut stream = TcpStream::connect_timeout(&address, Duration::from_secs(1)).ok()?;
     stream.set_read_timeout(Some(Duration::from_secs(5))).ok()?;
     write!(
@@ -305,25 +309,25 @@ pub fn http(address: SocketAddr, path: &str) -> Option<String> {
 }
 
 /// Waits until a killed process is gone. The system may take a while to remove it.
-pub fn wait_gone(pid: Pid) -> anyhow::Result<()> {
+pub(crate) fn wait_gone(pid: Pid) -> anyhow::Result<()> {
     wait_until("the killed process is gone", || {
         test_kill_process(pid).is_err()
     })
 }
 
 /// Quotes a path that may contain spaces, for use in a command line.
-pub fn quote(path: &Path) -> anyhow::Result<String> {
+pub(crate) fn quote(path: &Path) -> anyhow::Result<String> {
     let text = path.to_str().context("the path is not UTF-8")?;
     Ok(shlex::try_quote(text)?.into_owned())
 }
 
 /// Waits until `condition` holds. Returns an error after [`TIMEOUT`].
-pub fn wait_until(what: &str, mut condition: impl FnMut() -> bool) -> anyhow::Result<()> {
+pub(crate) fn wait_until(what: &str, mut condition: impl FnMut() -> bool) -> anyhow::Result<()> {
     wait_for(what, || condition().then_some(()))
 }
 
 /// Waits until `look` returns a value. Returns an error after [`TIMEOUT`].
-pub fn wait_for<T>(what: &str, look: impl FnMut() -> Option<T>) -> anyhow::Result<T> {
+pub(crate) fn wait_for<T>(what: &str, look: impl FnMut() -> Option<T>) -> anyhow::Result<T> {
     wait(TIMEOUT, look).with_context(|| format!("this did not happen within {TIMEOUT:?}: {what}"))
 }
 

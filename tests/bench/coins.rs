@@ -14,7 +14,7 @@ use crate::figure::{Figure, Unit};
 
 /// Measures the time from the first `init` until the page answers. No component is compiled
 /// beforehand.
-pub fn cold() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn cold() -> anyhow::Result<Vec<Figure>> {
     const RUNS: usize = 5;
     let mut times = Vec::with_capacity(RUNS);
     for _ in 0..RUNS {
@@ -43,7 +43,7 @@ pub fn cold() -> anyhow::Result<Vec<Figure>> {
 /// Measures how much longer one loop of the worker takes on three nodes than a native loop, which
 /// only sleeps as long as the services do. Both run at the same time. The measurement is divided
 /// into windows, so that a short burst of other work on the machine affects only one of them.
-pub fn loop_time() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn loop_time() -> anyhow::Result<Vec<Figure>> {
     const WINDOW: Duration = Duration::from_secs(6);
     const WINDOWS: usize = 10;
     let cluster = Cluster::with_managers(3)?;
@@ -87,7 +87,7 @@ pub fn loop_time() -> anyhow::Result<Vec<Figure>> {
 
 /// Measures from `service scale worker=10` until rng grows, and until DockerCoins has been nine times as fast as with
 /// one worker for a whole window.
-pub fn autoscale() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn autoscale() -> anyhow::Result<Vec<Figure>> {
     const WINDOW: Duration = Duration::from_secs(5);
     let cluster = Cluster::with_managers(3)?;
     cluster.deploy_dockercoins()?;

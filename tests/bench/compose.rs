@@ -23,7 +23,7 @@ services:
   worker: {image: worker}
 ";
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     let mut cluster = Cluster::empty()?;
     let example = root().join("examples/dockercoins/compose.yml");
     let bundled = cluster.folder().join("compose.yml");

@@ -12,9 +12,9 @@ use rustix::thread::move_into_link_name_space;
 use crate::distance::{Cables, Distance, WIREFILTER, ip};
 use crate::peer::{Missing, program};
 
-pub const MACHINES: usize = 3;
+pub(crate) const MACHINES: usize = 3;
 
-pub struct Distant {
+pub(crate) struct Distant {
     cables: Option<Cables>,
     /// That of the clients comes first.
     namespaces: Vec<String>,
@@ -22,7 +22,7 @@ pub struct Distant {
 
 impl Distant {
     /// A packet takes `delay_ms` from one machine to another, so a round trip takes twice that.
-    pub fn new(delay_ms: u32) -> anyhow::Result<Distant> {
+    pub(crate) fn new(delay_ms: u32) -> anyhow::Result<Distant> {
         program(WIREFILTER, "vde-wirefilter")?;
         let mut distant = Distant {
             cables: None,
@@ -55,12 +55,12 @@ impl Distant {
     }
 
     /// The first machine has the index 0.
-    pub fn address(index: usize) -> IpAddr {
+    pub(crate) fn address(index: usize) -> IpAddr {
         Ipv4Addr::new(10, 77, 0, index as u8 + 1).into()
     }
 
     /// Calls a function on a machine. The processes that it starts stay there.
-    pub fn on<T: Send>(
+    pub(crate) fn on<T: Send>(
         &self,
         index: usize,
         call: impl FnOnce() -> anyhow::Result<T> + Send,
@@ -68,7 +68,7 @@ impl Distant {
         enter(&self.namespaces[index + 1], call)
     }
 
-    pub fn as_client<T: Send>(
+    pub(crate) fn as_client<T: Send>(
         &self,
         call: impl FnOnce() -> anyhow::Result<T> + Send,
     ) -> anyhow::Result<T> {

@@ -19,7 +19,7 @@ use crate::paths::root;
 const RUNS: usize = 5;
 const COMPONENT_BYTES: usize = 10_000_000;
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     let mut cluster = Cluster::with_managers(3)?;
     cluster.join("worker")?;
     cluster.join("worker")?;

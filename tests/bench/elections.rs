@@ -18,7 +18,7 @@ const SETTLE: Duration = Duration::from_secs(2);
 const NODES: usize = 200;
 const TASKS: usize = 10_000;
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     let mut cluster = Cluster::with_managers(3)?;
     let busy = count(&cluster, write_beside_busy_threads)?;
     let stalled = count(&cluster, stall_leader)?;

@@ -11,7 +11,7 @@ use crate::paths;
 /// A command for WASI 0.3. Most components of minicloud use that version.
 const COMPONENT: &str = "test_cli3";
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     let program = paths::release("examples/measure");
     let program_name = program.display();
     let output = Command::new(&program)

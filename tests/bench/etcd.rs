@@ -26,7 +26,7 @@ const AIM: f64 = 1.1;
 /// The ports of etcd on a machine of its own, for clients and for its peers.
 const PORTS: [u16; 2] = [2379, 2380];
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     let addresses = (0..MACHINES).map(|_| Ok([free_address()?, free_address()?]));
     let addresses = addresses.collect::<anyhow::Result<Vec<_>>>()?;
     let etcd = (0..MACHINES).map(|index| start_etcd(index, &addresses));
@@ -36,7 +36,7 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
 }
 
 /// The same with a delay between the nodes.
-pub fn distant() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn distant() -> anyhow::Result<Vec<Figure>> {
     let machines = Distant::new(DELAY_MS)?;
     let of_machine = |index| PORTS.map(|port| SocketAddr::new(Distant::address(index), port));
     let addresses = Vec::from_iter((0..MACHINES).map(of_machine));

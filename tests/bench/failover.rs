@@ -9,7 +9,7 @@ use crate::figure::{Figure, Unit};
 
 const RUNS: usize = 10;
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     let killed = Figure::of_durations(
         "failover",
         "kill -9 of the leader until the next accepted write, p50",

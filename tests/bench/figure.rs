@@ -6,7 +6,7 @@ use serde::Serialize;
 
 /// The serialized names are those in the stored results.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-pub enum Unit {
+pub(crate) enum Unit {
     #[serde(rename = "us")]
     Micros,
     #[serde(rename = "ms")]
@@ -46,7 +46,7 @@ pub enum Unit {
 /// Whether the aim is an upper or a lower limit.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Sense {
+pub(crate) enum Sense {
     AtMost,
     AtLeast,
     /// The figure has no aim. It explains another one.
@@ -55,7 +55,7 @@ pub enum Sense {
 }
 
 #[derive(Clone, Debug, Serialize)]
-pub struct Figure {
+pub(crate) struct Figure {
     pub name: &'static str,
     #[serde(rename = "figure")]
     pub description: &'static str,
@@ -76,7 +76,7 @@ pub struct Figure {
 impl Figure {
     /// The median of these samples, without an aim. Panics if there are no samples, because a
     /// benchmark that measures nothing is broken.
-    pub fn new(
+    pub(crate) fn new(
         name: &'static str,
         description: &'static str,
         unit: Unit,
@@ -99,7 +99,7 @@ impl Figure {
     }
 
     /// The median of these durations. `unit` must be a unit of time.
-    pub fn of_durations(
+    pub(crate) fn of_durations(
         name: &'static str,
         description: &'static str,
         unit: Unit,
@@ -118,7 +118,12 @@ impl Figure {
     }
 
     /// The ratios of the samples that were taken in the same rounds.
-    pub fn of_ratios(name: String, description: String, ours: &[f64], theirs: &[f64]) -> Figure {
+    pub(crate) fn of_ratios(
+        name: String,
+        description: String,
+        ours: &[f64],
+        theirs: &[f64],
+    ) -> Figure {
         let ratios = ours.iter().zip(theirs).map(|(ours, theirs)| ours / theirs);
         Figure::new(
             name.leak(),
@@ -129,13 +134,13 @@ impl Figure {
     }
 
     /// Sets an upper limit as the aim.
-    pub fn at_most(self, aim: f64) -> Figure {
+    pub(crate) fn at_most(self, aim: f64) -> Figure {
         let pass = self.measured <= aim;
         self.with_aim(Sense::AtMost, aim, pass)
     }
 
     /// Sets a lower limit as the aim.
-    pub fn at_least(self, aim: f64) -> Figure {
+    pub(crate) fn at_least(self, aim: f64) -> Figure {
         let pass = self.measured >= aim;
         self.with_aim(Sense::AtLeast, aim, pass)
     }
@@ -151,7 +156,7 @@ impl Figure {
     }
 
     /// The aim with its unit, or an empty string.
-    pub fn aim_text(&self) -> String {
+    pub(crate) fn aim_text(&self) -> String {
         let Some(aim) = self.aim else {
             return String::new();
         };
@@ -181,7 +186,7 @@ impl fmt::Display for Figure {
 }
 
 impl Unit {
-    pub fn text(self) -> &'static str {
+    pub(crate) fn text(self) -> &'static str {
         match self {
             Unit::Micros => "us",
             Unit::Millis => "ms",
@@ -201,7 +206,7 @@ impl Unit {
     }
 }
 
-pub fn median(samples: &[f64]) -> f64 {
+pub(crate) fn median(samples: &[f64]) -> f64 {
     let mut sorted = samples.to_vec();
     sorted.sort_by(f64::total_cmp);
 

@@ -14,7 +14,7 @@ const SECONDS: u32 = 2;
 const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Returns the latencies of `GET /` in milliseconds, the shortest first. The body must be one line of text.
-pub fn latencies_ms(address: SocketAddr, per_second: u32) -> anyhow::Result<Vec<f64>> {
+pub(crate) fn latencies_ms(address: SocketAddr, per_second: u32) -> anyhow::Result<Vec<f64>> {
     let start = Instant::now() + Duration::from_millis(50);
     let client = |first: u32| -> anyhow::Result<Vec<f64>> {
         let mut stream = TcpStream::connect(address)?;

@@ -5,7 +5,7 @@
 //! turns, and each figure is the median of the rounds.
 mod h2load;
 mod proxies;
-pub mod site;
+pub(crate) mod site;
 
 use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
@@ -17,7 +17,7 @@ use crate::cluster::{Cluster, quote, wait_until};
 use crate::figure::{Figure, Unit, median};
 use crate::peer::program;
 use h2load::{H2load, LOADS, Load, Run};
-pub use proxies::Proxy;
+pub(crate) use proxies::Proxy;
 
 const HOST: &str = "bench.example.com";
 const HTTPS_PORT: u16 = 7443;
@@ -29,7 +29,7 @@ const ROUNDS: usize = 6;
 /// The rounds of each of the [`SERVERS`].
 type Rounds<T> = [Vec<T>; 3];
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     let h2load = H2load::find()?;
     let cluster = Cluster::with_managers(1)?;
     let route = deploy(&cluster, &h2load, "hasher")?[0];
@@ -51,7 +51,7 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
 
 /// Sends each kind of load to a route on each node, and calls `also` for the node. `service` has the last arguments
 /// of `service create`.
-pub fn train(
+pub(crate) fn train(
     cluster: &Cluster,
     service: &str,
     also: impl Fn(IpAddr) -> anyhow::Result<()>,
@@ -92,7 +92,7 @@ fn deploy(cluster: &Cluster, h2load: &H2load, image: &str) -> anyhow::Result<Vec
 }
 
 /// haproxy expects the key under the name of the certificate with `.key`.
-pub fn create_certificate(folder: &Path, host: &str) -> anyhow::Result<()> {
+pub(crate) fn create_certificate(folder: &Path, host: &str) -> anyhow::Result<()> {
     let arguments = format!(
         "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -out site.pem -keyout site.pem.key \
          -subj /CN={host} -addext subjectAltName=DNS:{host} -addext basicConstraints=CA:FALSE"

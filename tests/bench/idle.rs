@@ -12,7 +12,7 @@ use crate::process::{cpu_seconds, resident_bytes};
 const SETTLE: Duration = Duration::from_secs(5);
 
 /// Measures three managers without tasks. The figures are those of the manager that uses most.
-pub fn daemon() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn daemon() -> anyhow::Result<Vec<Figure>> {
     const MEASUREMENT: Duration = Duration::from_secs(30);
     let cluster = Cluster::with_managers(3)?;
     sleep(SETTLE);
@@ -51,7 +51,7 @@ pub fn daemon() -> anyhow::Result<Vec<Figure>> {
 
 /// Measures how much the process of a node grows for each of a thousand HTTP tasks. That includes
 /// everything that the node stores about them.
-pub fn task() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn task() -> anyhow::Result<Vec<Figure>> {
     const TASKS: usize = 1_000;
     let cluster = Cluster::with_managers(1)?;
     let node = &cluster.nodes[0];

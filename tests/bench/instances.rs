@@ -23,7 +23,7 @@ const CASES: [(&str, &str, &str, u32); 5] = [
     ("blocking", "test_http3", "/block?ms=1", 32),
 ];
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     let wrk = Wrk(program("wrk", "wrk")?);
     let mut figures = Vec::new();
     for (case, component, path, connections) in CASES {

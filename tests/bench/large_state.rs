@@ -10,7 +10,7 @@ const ROUNDS: usize = 5;
 /// Few enough that the empty cluster stays small.
 const WRITES_PER_CLIENT: usize = 6;
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     let empty = Cluster::with_managers(MANAGERS)?;
     let large = Cluster::with_managers(MANAGERS)?;
     let write = |cluster: &Cluster, round: usize, writes: usize| {

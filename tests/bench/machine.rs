@@ -9,7 +9,7 @@ use serde::Serialize;
 const SYNCS: usize = 50;
 
 #[derive(Serialize)]
-pub struct Machine {
+pub(crate) struct Machine {
     pub processor: String,
     pub cores: usize,
     pub memory_mib: u64,
@@ -21,7 +21,7 @@ pub struct Machine {
 }
 
 impl Machine {
-    pub fn measure() -> anyhow::Result<Machine> {
+    pub(crate) fn measure() -> anyhow::Result<Machine> {
         Ok(Machine {
             processor: processor().unwrap_or_default(),
             cores: std::thread::available_parallelism()?.get(),

@@ -28,7 +28,7 @@ struct Cost {
     bytes: f64,
 }
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     let costs = simulate()?;
     let changes = costs.changes;
     let what = "the leader of 1,000 nodes while 100 tasks change per second";

@@ -22,7 +22,7 @@ const CASES: [(&str, u16, &str); 2] = [
 /// The dashboard asks this often.
 const LOOK_INTERVAL: Duration = Duration::from_secs(2);
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     let wrk = Wrk(program("wrk", "wrk")?);
     let ours = deployed(paths::program())?;
     let mut figures = Vec::new();

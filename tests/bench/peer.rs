@@ -15,10 +15,10 @@ use crate::paths;
 
 /// Why a program cannot be used. The benchmark that needs it is skipped.
 #[derive(Debug)]
-pub struct Missing(String);
+pub(crate) struct Missing(String);
 
 impl Missing {
-    pub fn because(reason: String) -> Missing {
+    pub(crate) fn because(reason: String) -> Missing {
         Missing(reason)
     }
 }
@@ -33,7 +33,7 @@ impl std::error::Error for Missing {}
 
 /// Finds a program in `PATH`, or in the packages that `cargo xtask bench` has unpacked into the
 /// target folder. `package` is its package in Debian.
-pub fn program(program: &'static str, package: &'static str) -> Result<PathBuf, Missing> {
+pub(crate) fn program(program: &'static str, package: &'static str) -> Result<PathBuf, Missing> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let mut folders: Vec<PathBuf> = std::env::split_paths(&path).collect();
     folders.push(paths::release("../peers/usr/bin"));
@@ -53,7 +53,7 @@ pub fn program(program: &'static str, package: &'static str) -> Result<PathBuf, 
 }
 
 /// A running server.
-pub struct ReferenceServer {
+pub(crate) struct ReferenceServer {
     process: Child,
     /// The working folder of the server. It is removed after the server has ended.
     _folder: tempfile::TempDir,
@@ -63,14 +63,14 @@ pub struct ReferenceServer {
 impl ReferenceServer {
     /// Starts a server and waits until it listens. `arguments` returns its arguments for the given
     /// folder and address.
-    pub fn start(
+    pub(crate) fn start(
         program: &Path,
         arguments: impl FnOnce(&Path, SocketAddr) -> anyhow::Result<Vec<String>>,
     ) -> anyhow::Result<ReferenceServer> {
         ReferenceServer::start_at(program, free_address()?, arguments)
     }
 
-    pub fn start_at(
+    pub(crate) fn start_at(
         program: &Path,
         address: SocketAddr,
         arguments: impl FnOnce(&Path, SocketAddr) -> anyhow::Result<Vec<String>>,
@@ -104,12 +104,12 @@ impl ReferenceServer {
         Ok(peer)
     }
 
-    pub fn pid(&self) -> Pid {
+    pub(crate) fn pid(&self) -> Pid {
         Pid::from_child(&self.process)
     }
 
     /// Asks the server to end, and waits for it.
-    pub fn stop(&mut self) {
+    pub(crate) fn stop(&mut self) {
         let _ = kill_process(self.pid(), Signal::TERM);
         let _ = wait_until("the server ends", || self.has_ended());
     }
@@ -127,6 +127,6 @@ impl Drop for ReferenceServer {
 }
 
 /// An address on which no program listens now.
-pub fn free_address() -> anyhow::Result<SocketAddr> {
+pub(crate) fn free_address() -> anyhow::Result<SocketAddr> {
     Ok(TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?)
 }

@@ -19,7 +19,7 @@ use crate::wrk::RUN_SECONDS;
 const NOBODY: u32 = 65_534;
 const SERVERS: [&str; 3] = ["primary", "a", "b"];
 
-pub struct Postgres {
+pub(crate) struct Postgres {
     programs: PathBuf,
     folder: tempfile::TempDir,
     user: Option<u32>,
@@ -45,7 +45,7 @@ impl Postgres {
         Ok(postgres)
     }
 
-    pub fn alone() -> anyhow::Result<Postgres> {
+    pub(crate) fn alone() -> anyhow::Result<Postgres> {
         let postgres = Postgres::create(free_address()?.port())?;
         let sockets = postgres.folder.path().display();
         let options = format!("-h 127.0.0.1 -k {sockets}");
@@ -57,7 +57,7 @@ impl Postgres {
     }
 
     /// The servers talk over Unix sockets.
-    pub fn with_standbys() -> anyhow::Result<Postgres> {
+    pub(crate) fn with_standbys() -> anyhow::Result<Postgres> {
         let postgres = Postgres::create(5432)?;
         for index in 0..SERVERS.len() {
             postgres.start_member(index, "''", &[])?;
@@ -68,7 +68,7 @@ impl Postgres {
     }
 
     /// Each server has a machine of its own.
-    pub fn on(machines: &Distant) -> anyhow::Result<Postgres> {
+    pub(crate) fn on(machines: &Distant) -> anyhow::Result<Postgres> {
         let mut postgres = Postgres::create(5432)?;
         postgres.host = Distant::address(0);
         let rules =
@@ -109,12 +109,12 @@ impl Postgres {
         })
     }
 
-    pub fn port(&self) -> u16 {
+    pub(crate) fn port(&self) -> u16 {
         self.port
     }
 
     /// The first process of the primary.
-    pub fn pid(&self) -> anyhow::Result<Pid> {
+    pub(crate) fn pid(&self) -> anyhow::Result<Pid> {
         let text = fs::read_to_string(self.folder.path().join("primary/postmaster.pid"))?;
         let number = text.lines().next().and_then(|line| line.parse().ok());
         number
@@ -123,7 +123,7 @@ impl Postgres {
     }
 
     /// Returns the seconds for so many commits. As with SQLite, no client is between two of them.
-    pub fn commit(&self, count: u32) -> anyhow::Result<f64> {
+    pub(crate) fn commit(&self, count: u32) -> anyhow::Result<f64> {
         let output = self.query(&format!(
             "do $$ declare began timestamptz := clock_timestamp(); begin \
              for i in 1..{count} loop insert into t values (repeat('x', 100)); commit; end loop; \
@@ -134,7 +134,7 @@ impl Postgres {
     }
 
     /// Returns how often per second these clients run a script of pgbench, with prepared statements over TCP.
-    pub fn rate(&self, script: &str, clients: u32) -> anyhow::Result<f64> {
+    pub(crate) fn rate(&self, script: &str, clients: u32) -> anyhow::Result<f64> {
         fs::write(self.folder.path().join("script"), script)?;
         let host = self.host;
         let options = format!("-n -h {host} -M prepared -f script -c {clients} -T {RUN_SECONDS}");
@@ -147,7 +147,7 @@ impl Postgres {
     }
 
     /// Each line is a command.
-    pub fn query(&self, lines: &str) -> anyhow::Result<String> {
+    pub(crate) fn query(&self, lines: &str) -> anyhow::Result<String> {
         let commands = lines.lines().flat_map(|line| ["-c", line]);
         self.run(
             "psql",

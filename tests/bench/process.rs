@@ -8,7 +8,7 @@ use rustix::process::Pid;
 const TICKS_PER_SECOND: f64 = 100.0;
 
 /// The resident memory in bytes, including mapped files.
-pub fn resident_bytes(pid: Pid) -> anyhow::Result<u64> {
+pub(crate) fn resident_bytes(pid: Pid) -> anyhow::Result<u64> {
     let status = read_to_string(format!("/proc/{pid}/status"))
         .with_context(|| format!("process {pid} has ended"))?;
     let kib: u64 = status
@@ -21,7 +21,7 @@ pub fn resident_bytes(pid: Pid) -> anyhow::Result<u64> {
 }
 
 /// The CPU time in seconds since the start of the process.
-pub fn cpu_seconds(pid: Pid) -> anyhow::Result<f64> {
+pub(crate) fn cpu_seconds(pid: Pid) -> anyhow::Result<f64> {
     let stat = read_to_string(format!("/proc/{pid}/stat"))
         .with_context(|| format!("process {pid} has ended"))?;
     // The name of the program comes first, in brackets, and may contain spaces and brackets.
@@ -36,7 +36,7 @@ pub fn cpu_seconds(pid: Pid) -> anyhow::Result<f64> {
 }
 
 /// The memory in bytes of a process and its descendants. A page that several processes share counts in part.
-pub fn proportional_bytes(pid: Pid) -> anyhow::Result<u64> {
+pub(crate) fn proportional_bytes(pid: Pid) -> anyhow::Result<u64> {
     let summary = read_to_string(format!("/proc/{pid}/smaps_rollup"))?;
     let line = summary.lines().find_map(|line| line.strip_prefix("Pss:"));
     let kib = line.context("the kernel reports no memory")?;

@@ -19,7 +19,7 @@ const SETTLE: Duration = Duration::from_secs(25);
 /// A list of all tasks is much work for the manager.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     let mut figures = Vec::new();
     for nodes in NODES {
         figures.extend(measure(nodes)?);

@@ -83,7 +83,7 @@ struct Load {
     pipeline: u32,
 }
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     let benchmark = program("redis-benchmark", "redis-tools")?;
     let server = program("redis-server", "redis-server")?;
     let cluster = Cluster::with_managers(3)?;
@@ -210,7 +210,7 @@ fn requests_per_second(
 }
 
 /// Reads the second column of the line for a test, such as `"SET","104712.04","0.251"`.
-pub fn parse_rate(csv: &str, test: &str) -> Option<f64> {
+pub(crate) fn parse_rate(csv: &str, test: &str) -> Option<f64> {
     for line in csv.lines() {
         let mut words = line.split(',').map(|word| word.trim_matches('"'));
         if words.next() == Some(test) {

@@ -43,7 +43,7 @@ struct Times {
     docker: Vec<f64>,
 }
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     let docker_registry = ReferenceServer::start(
         &program("docker-registry", "docker-registry")?,
         docker_registry_arguments,

@@ -16,7 +16,7 @@ const ROUND_TRIP: Duration = Duration::from_millis(100);
 const LONGER_MAX_MS: f64 = 250.0;
 const ROUNDS: usize = 9;
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     let cluster = Cluster::with_managers(1)?;
     let node = &cluster.nodes[0];
     node.ok("service create --quiet --name hasher hasher")?;

@@ -20,7 +20,7 @@ const SOURCES: [&str; 6] = [
 ];
 
 #[derive(Serialize)]
-pub struct Report {
+pub(crate) struct Report {
     date: String,
     /// The last commit that has changed the sources of the binary.
     commit: String,
@@ -33,13 +33,13 @@ pub struct Report {
 
 /// A benchmark that did not run because a program is not installed.
 #[derive(Serialize)]
-pub struct Skipped {
+pub(crate) struct Skipped {
     pub name: &'static str,
     pub reason: String,
 }
 
 impl Report {
-    pub fn new(figures: Vec<Figure>, skipped: Vec<Skipped>) -> anyhow::Result<Report> {
+    pub(crate) fn new(figures: Vec<Figure>, skipped: Vec<Skipped>) -> anyhow::Result<Report> {
         let of_sources = |args: &[&str]| git(&[args, &["--"], &SOURCES].concat());
         let commit = of_sources(&["log", "-1", "--abbrev=9", "--format=%h"]);
         let changes = of_sources(&["status", "--porcelain"]);
@@ -53,7 +53,7 @@ impl Report {
         })
     }
 
-    pub fn table(&self) -> String {
+    pub(crate) fn table(&self) -> String {
         let mut table = Table::new();
         table
             .load_style(presets::NOTHING)
@@ -85,12 +85,12 @@ impl Report {
         )
     }
 
-    pub fn json(&self) -> anyhow::Result<String> {
+    pub(crate) fn json(&self) -> anyhow::Result<String> {
         Ok(serde_json::to_string_pretty(self)?)
     }
 
     /// Replaces the last results of a benchmark with this kind of binary, and returns their path.
-    pub fn save(&self, benchmark: &str) -> anyhow::Result<PathBuf> {
+    pub(crate) fn save(&self, benchmark: &str) -> anyhow::Result<PathBuf> {
         let binary = if is_plain() { "plain" } else { "package" };
         let folder = root().join("tests/bench/results");
         std::fs::create_dir_all(&folder)?;
@@ -101,7 +101,7 @@ impl Report {
 }
 
 /// Formats a value with about three significant digits.
-pub fn round(value: f64) -> String {
+pub(crate) fn round(value: f64) -> String {
     let size = value.abs();
     if size >= 100.0 {
         format!("{value:.0}")

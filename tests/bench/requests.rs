@@ -56,7 +56,7 @@ struct Servers {
     wasmtime: PathBuf,
 }
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     let servers = Servers {
         wrk: Wrk(program("wrk", "wrk")?),
         wasmtime: built("../peers/usr/bin/wasmtime")?,
@@ -74,7 +74,7 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
     Ok(measured.iter().flat_map(Samples::figures).collect())
 }
 
-pub fn calls() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn calls() -> anyhow::Result<Vec<Figure>> {
     let (wrk, cluster) = (Wrk(program("wrk", "wrk")?), cluster()?);
     let mut rates = WAYS.map(|_| Vec::new());
     for round in 0..ROUNDS {
@@ -124,7 +124,7 @@ impl Servers {
     }
 }
 
-pub fn built(name: &str) -> anyhow::Result<PathBuf> {
+pub(crate) fn built(name: &str) -> anyhow::Result<PathBuf> {
     let path = paths::release(name);
     ensure!(
         path.is_file(),
@@ -141,7 +141,7 @@ fn cluster() -> anyhow::Result<Cluster> {
 }
 
 /// Creates the [`SERVICES`] in a cluster of two nodes.
-pub fn deploy(cluster: &Cluster) -> anyhow::Result<()> {
+pub(crate) fn deploy(cluster: &Cluster) -> anyhow::Result<()> {
     let node = &cluster.nodes[0];
     node.ok("network create back")?;
 
@@ -155,7 +155,7 @@ pub fn deploy(cluster: &Cluster) -> anyhow::Result<()> {
     Ok(())
 }
 
-pub fn wasmtime_serve(program: &Path, component: &str) -> anyhow::Result<ReferenceServer> {
+pub(crate) fn wasmtime_serve(program: &Path, component: &str) -> anyhow::Result<ReferenceServer> {
     ReferenceServer::start(program, |_, address| {
         let mut arguments = vec!["serve".to_owned(), format!("--addr={address}")];
         arguments.extend(WASMTIME_OPTIONS.map(str::to_owned));

@@ -9,7 +9,7 @@ use crate::figure::{Figure, Unit};
 const SETTLE: Duration = Duration::from_millis(500);
 
 /// Scales the workers of DockerCoins from 1 to 10 on three nodes.
-pub fn ten() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn ten() -> anyhow::Result<Vec<Figure>> {
     const RUNS: usize = 20;
     let cluster = Cluster::with_managers(3)?;
     let node = &cluster.nodes[0];
@@ -34,7 +34,7 @@ pub fn ten() -> anyhow::Result<Vec<Figure>> {
 }
 
 /// Scales an idle service from 1 to 1,000 tasks on one node.
-pub fn thousand() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn thousand() -> anyhow::Result<Vec<Figure>> {
     const RUNS: usize = 5;
     let cluster = Cluster::with_managers(1)?;
     let node = &cluster.nodes[0];

@@ -2,7 +2,7 @@
 use crate::figure::{Figure, Unit};
 use crate::paths;
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     let bytes = std::fs::metadata(paths::program())?.len();
     Ok(vec![Figure::new(
         "size",

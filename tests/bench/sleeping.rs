@@ -18,7 +18,7 @@ const HTTPS_PORT: u16 = 7443;
 const SETTLE: Duration = Duration::from_secs(20);
 const MEASUREMENT: Duration = Duration::from_secs(30);
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     let cluster = Cluster::with_managers(1)?;
     let (node, folder) = (&cluster.nodes[0], quote(cluster.folder())?);
     create_certificate(cluster.folder(), "*.sites.test")?;

@@ -6,7 +6,7 @@ use crate::figure::{Figure, Unit};
 /// The number of tasks that are measured. They are started one after the other.
 const TASKS: usize = 100;
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     let cluster = Cluster::start(1, Cache::Warm, "warn,minicloud_node::worker::agent=debug")?;
     let node = &cluster.nodes[0];
     node.ok("service create --quiet --name hasher hasher")?;

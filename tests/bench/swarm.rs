@@ -37,7 +37,7 @@ struct Samples {
     lost_node: Vec<Duration>,
 }
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     let theirs = measure(&mut Engines::start(NODES)?, "")?;
 
     let mut engines = Engines::start(NODES)?;

@@ -27,7 +27,7 @@ const QUERIES: [&str; 2] = [
     "UPDATE notes SET text = :key WHERE id = 1",
 ];
 
-pub fn run() -> anyhow::Result<()> {
+pub(crate) fn run() -> anyhow::Result<()> {
     mine_coins()?;
     host_templates()
 }

@@ -21,10 +21,10 @@ use crate::figure::{Figure, Unit};
 use crate::paths::guest;
 use crate::peer::program;
 use crate::redis::parse_rate;
-pub use background::{backup, repair};
-pub use idle::idle;
-pub use pauses::pauses;
-pub use peers::{peers, reads};
+pub(crate) use background::{backup, repair};
+pub(crate) use idle::idle;
+pub(crate) use pauses::pauses;
+pub(crate) use peers::{peers, reads};
 
 const ROUNDS: usize = 5;
 const COMMITS: u32 = 2_000;
@@ -34,7 +34,7 @@ const COMMIT: &str = "write /data/small 0 4096 1\nsync /data/small";
 const SQLITE: &str = "/data/db 'pragma locking_mode=exclusive' 'pragma journal_mode=wal' \
                       'pragma synchronous=full' 'create table if not exists t(a)'";
 
-pub fn speed() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn speed() -> anyhow::Result<Vec<Figure>> {
     let benchmark = program("redis-benchmark", "redis-tools")?;
     let cluster = Cluster::with_managers(3)?;
     let sqlite = format!("{} {SQLITE}", quote(&guest("test-sqlite"))?);
@@ -102,7 +102,7 @@ pub fn speed() -> anyhow::Result<Vec<Figure>> {
 }
 
 /// Kills the node of a task with 2 GiB, changes a hundredth of the blocks, and starts the node again.
-pub fn faults() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn faults() -> anyhow::Result<Vec<Figure>> {
     const BLOCK_BYTES: u64 = 4 << 10;
     const BLOCKS: u64 = (2 << 30) / BLOCK_BYTES;
     let cluster = Cluster::with_managers(3)?;

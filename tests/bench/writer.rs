@@ -14,13 +14,13 @@ use serde_json::{Value, json};
 const SINGLE_WRITES: usize = 300;
 
 /// A client of the API of one node. It keeps its connection, as that of etcd does.
-pub struct Writer {
+pub(crate) struct Writer {
     runtime: tokio::runtime::Runtime,
     sender: SendRequest<Full<Bytes>>,
 }
 
 impl Writer {
-    pub fn connect(data_dir: &Path) -> anyhow::Result<Writer> {
+    pub(crate) fn connect(data_dir: &Path) -> anyhow::Result<Writer> {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .build()?;
@@ -34,12 +34,12 @@ impl Writer {
     }
 
     /// Creates a volume.
-    pub fn put(&mut self, name: &str) -> anyhow::Result<()> {
+    pub(crate) fn put(&mut self, name: &str) -> anyhow::Result<()> {
         self.post("/v1/volumes", &json!({ "name": name }))
     }
 
     /// Sends what `service update --label-add` does.
-    pub fn label(&mut self, service: &str, value: &str) -> anyhow::Result<()> {
+    pub(crate) fn label(&mut self, service: &str, value: &str) -> anyhow::Result<()> {
         let change = json!({ "labels_add": { "revision": value } });
         self.post(&format!("/v1/services/{service}/update"), &change)
     }
@@ -61,7 +61,7 @@ impl Writer {
 }
 
 /// Measures writes, one after the other.
-pub fn time_writes(
+pub(crate) fn time_writes(
     run: usize,
     mut put: impl FnMut(&str) -> anyhow::Result<()>,
 ) -> anyhow::Result<Vec<Duration>> {
@@ -75,7 +75,7 @@ pub fn time_writes(
 }
 
 /// Measures writes of several threads, each with a client of its own. `connect` gets the number of the thread.
-pub fn writes_per_second<C>(
+pub(crate) fn writes_per_second<C>(
     run: usize,
     (writers, writes_per_writer): (usize, usize),
     connect: impl Fn(usize) -> anyhow::Result<C> + Sync,

@@ -7,11 +7,11 @@ use rustix::process::Pid;
 
 use crate::process::cpu_seconds;
 
-pub const RUN_SECONDS: u32 = 2;
+pub(crate) const RUN_SECONDS: u32 = 2;
 
-pub struct Wrk(pub PathBuf);
+pub(crate) struct Wrk(pub PathBuf);
 
-pub struct Target {
+pub(crate) struct Target {
     pub url: String,
     pub connections: u32,
     /// A script in Lua that describes the request.
@@ -21,22 +21,22 @@ pub struct Target {
 }
 
 #[derive(Clone, Copy)]
-pub struct Run {
+pub(crate) struct Run {
     pub per_second: f64,
     pub p99_ms: f64,
     pub cpu_us: f64,
 }
 
 impl Wrk {
-    pub fn warm_up(&self, target: &Target) -> anyhow::Result<()> {
+    pub(crate) fn warm_up(&self, target: &Target) -> anyhow::Result<()> {
         self.report(target, 1).map(drop)
     }
 
-    pub fn run(&self, target: &Target) -> anyhow::Result<Run> {
+    pub(crate) fn run(&self, target: &Target) -> anyhow::Result<Run> {
         self.run_for(target, RUN_SECONDS)
     }
 
-    pub fn run_for(&self, target: &Target, seconds: u32) -> anyhow::Result<Run> {
+    pub(crate) fn run_for(&self, target: &Target, seconds: u32) -> anyhow::Result<Run> {
         let cpu_before = target.cpu_seconds()?;
         let report = self.report(target, seconds)?;
         let cpu_seconds = target.cpu_seconds()? - cpu_before;

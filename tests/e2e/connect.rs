@@ -3,6 +3,6 @@ mod certificates;
 mod egress;
 mod isolation;
 mod kept_connections;
-pub mod routes;
+pub(crate) mod routes;
 mod standard_clients;
 mod udp;

@@ -1,8 +1,8 @@
 //! Operating a cluster: its nodes, failures, backups, upgrades and users, and the command line in scripts.
-pub mod addresses;
+pub(crate) mod addresses;
 mod backup_credentials;
-pub mod backup_recovery;
-pub mod backups;
+pub(crate) mod backup_recovery;
+pub(crate) mod backups;
 mod clocks;
 mod cloned_nodes;
 mod closed_output;

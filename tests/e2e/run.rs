@@ -1,15 +1,15 @@
 //! Running services: compose files, images, updates, jobs, volumes and limits.
 mod automation;
 mod compose;
-pub mod copies;
-pub mod corrupt_registry;
+pub(crate) mod copies;
+pub(crate) mod corrupt_registry;
 mod foreground_tasks;
-pub mod hostile;
+pub(crate) mod hostile;
 mod images;
 mod instances;
 mod jobs;
 mod other_registries;
-pub mod overlapping_stacks;
+pub(crate) mod overlapping_stacks;
 mod overload;
 mod pending_tasks;
 mod previews;
@@ -24,4 +24,4 @@ mod slow_requests;
 mod temporary_files;
 mod undelete;
 mod updates;
-pub mod volume_data;
+pub(crate) mod volume_data;

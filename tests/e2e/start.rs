@@ -1,8 +1,8 @@
 //! The first steps: the book, the demo, DockerCoins and the installation.
 mod book;
 mod demo;
-pub mod dockercoins;
-pub mod dockercoins_speed;
-pub mod installation;
+pub(crate) mod dockercoins;
+pub(crate) mod dockercoins_speed;
+pub(crate) mod installation;
 mod platforms;
 mod tutorial;

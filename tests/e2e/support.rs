@@ -1,16 +1,16 @@
 //! Clusters for tests: real nodes on loopback addresses. They are killed when the test ends.
-pub mod deadline;
-pub mod distance;
-pub mod gems;
-pub mod laptop;
-pub mod machines;
-pub mod namespace;
-pub mod postgres;
-pub mod programs;
-pub mod requests;
-pub mod s3;
-pub mod servers;
-pub mod small_disk;
+pub(crate) mod deadline;
+pub(crate) mod distance;
+pub(crate) mod gems;
+pub(crate) mod laptop;
+pub(crate) mod machines;
+pub(crate) mod namespace;
+pub(crate) mod postgres;
+pub(crate) mod programs;
+pub(crate) mod requests;
+pub(crate) mod s3;
+pub(crate) mod servers;
+pub(crate) mod small_disk;
 mod subnet;
 
 use std::ffi::OsStr;
@@ -27,26 +27,26 @@ use deadline::Deadline;
 use subnet::Subnet;
 
 /// The longest that a test waits for one condition. A [`Deadline`] stretches it on a busy machine.
-pub const TIMEOUT: Duration = Duration::from_secs(60);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The longest that one command may take. Some compile large components without optimisation.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(20 * 60);
 
 /// The DNS port of every test node.
-pub const DNS_PORT: u16 = 5353;
+pub(crate) const DNS_PORT: u16 = 5353;
 
 /// Lines of a node's log that a failed test shows.
 const LOG_LINES_SHOWN: usize = 40;
 
 /// A cluster whose nodes have the addresses 127.x.y.1, 127.x.y.2 and so on. Each cluster has its
 /// own x and y.
-pub struct Cluster {
+pub(crate) struct Cluster {
     folder: tempfile::TempDir,
     subnet: Subnet,
     pub nodes: Vec<Node>,
 }
 
-pub struct Node {
+pub(crate) struct Node {
     pub data_dir: PathBuf,
     pub ip: IpAddr,
     /// The Linux network namespace of the node, or `None` for that of the test.
@@ -59,7 +59,7 @@ pub struct Node {
 
 impl Cluster {
     /// Creates a cluster of one node, which is a manager.
-    pub fn new() -> Cluster {
+    pub(crate) fn new() -> Cluster {
         let mut cluster = Cluster::empty();
         let node = cluster.add_node();
 
@@ -71,7 +71,7 @@ impl Cluster {
     }
 
     /// Creates a cluster of this many managers.
-    pub fn with_managers(count: usize) -> Cluster {
+    pub(crate) fn with_managers(count: usize) -> Cluster {
         let mut cluster = Cluster::new();
         for _ in 1..count {
             cluster.join("manager");
@@ -80,7 +80,7 @@ impl Cluster {
     }
 
     /// Creates a cluster of one manager and this many workers.
-    pub fn with_workers(count: usize) -> Cluster {
+    pub(crate) fn with_workers(count: usize) -> Cluster {
         let mut cluster = Cluster::new();
         for _ in 0..count {
             cluster.join("worker");
@@ -89,7 +89,7 @@ impl Cluster {
     }
 
     /// Creates a cluster without nodes. [`Cluster::add_node`] prepares them.
-    pub fn empty() -> Cluster {
+    pub(crate) fn empty() -> Cluster {
         Cluster {
             folder: tempfile::tempdir().expect("the test can create a folder"),
             subnet: Subnet::unused(),
@@ -98,7 +98,7 @@ impl Cluster {
     }
 
     /// Prepares an address and a data directory for one more node, but does not start it.
-    pub fn add_node(&mut self) -> &Node {
+    pub(crate) fn add_node(&mut self) -> &Node {
         let number = self.nodes.len() + 1;
         self.nodes.push(Node {
             data_dir: self.folder.path().join(format!("n{number}")),
@@ -111,7 +111,7 @@ impl Cluster {
     }
 
     /// Starts one more node, which joins with this role, and returns its index.
-    pub fn join(&mut self, role: &str) -> usize {
+    pub(crate) fn join(&mut self, role: &str) -> usize {
         let token = self.nodes[0].ok(&format!("join-token -q {role}"));
         let manager = self.nodes[0].ip;
         let index = self.nodes.len();
@@ -128,17 +128,17 @@ impl Cluster {
     }
 
     /// An address in the subnet of this cluster. Nodes use the first ones.
-    pub fn address(&self, last_octet: u8) -> IpAddr {
+    pub(crate) fn address(&self, last_octet: u8) -> IpAddr {
         self.subnet.address(last_octet)
     }
 
     /// A folder that is removed with the cluster.
-    pub fn folder(&self) -> &Path {
+    pub(crate) fn folder(&self) -> &Path {
         self.folder.path()
     }
 
     /// The index of the leader, as the node with the index `witness` sees it.
-    pub fn leader(&self, witness: usize) -> Option<usize> {
+    pub(crate) fn leader(&self, witness: usize) -> Option<usize> {
         let nodes = self.nodes[witness].json("node ls")?;
         let leader = nodes
             .as_array()?
@@ -175,7 +175,7 @@ impl Drop for Cluster {
 
 impl Node {
     /// Runs a command of `minicloud` against this node. The test fails if the command hangs.
-    pub fn cli(&self, command: &str) -> Output {
+    pub(crate) fn cli(&self, command: &str) -> Output {
         let mut process = self.command(command);
         let (sender, output) = std::sync::mpsc::channel();
         std::thread::spawn(move || sender.send(process.output()));
@@ -187,7 +187,7 @@ impl Node {
     }
 
     /// Prepares a command of `minicloud` against this node, but does not start it.
-    pub fn command(&self, command: &str) -> Command {
+    pub(crate) fn command(&self, command: &str) -> Command {
         let mut process = match &self.namespace {
             Some(namespace) => namespace::in_namespace(namespace, &self.program),
             None => Command::new(&self.program),
@@ -210,7 +210,7 @@ impl Node {
     }
 
     /// Creates a cluster on this node, in a shell that has run `ulimit` with these options.
-    pub fn init_with_ulimit(&self, options: &str) {
+    pub(crate) fn init_with_ulimit(&self, options: &str) {
         let init = self.command(&format!(
             "init --listen-addr {ip}:2377 --dns-addr {ip}:{DNS_PORT}",
             ip = self.ip
@@ -225,7 +225,7 @@ impl Node {
 
     /// Runs a command and returns its standard output. The test fails unless the command succeeds.
     #[track_caller]
-    pub fn ok(&self, command: &str) -> String {
+    pub(crate) fn ok(&self, command: &str) -> String {
         let output = self.cli(command);
         assert!(
             output.status.success(),
@@ -238,7 +238,7 @@ impl Node {
 
     /// Runs a command and returns its standard error. The test fails if the command succeeds.
     #[track_caller]
-    pub fn refused(&self, command: &str) -> String {
+    pub(crate) fn refused(&self, command: &str) -> String {
         let output = self.cli(command);
         assert!(
             !output.status.success(),
@@ -249,7 +249,7 @@ impl Node {
     }
 
     /// Runs a command with `--format json`. Returns `None` if it fails.
-    pub fn json(&self, command: &str) -> Option<Value> {
+    pub(crate) fn json(&self, command: &str) -> Option<Value> {
         let output = self.cli(&format!("{command} --format json"));
         if !output.status.success() {
             return None;
@@ -259,14 +259,14 @@ impl Node {
 
     /// The rows of a listing. The test fails unless the command succeeds.
     #[track_caller]
-    pub fn rows(&self, command: &str) -> Vec<Value> {
+    pub(crate) fn rows(&self, command: &str) -> Vec<Value> {
         let text = self.ok(&format!("{command} --format json"));
         serde_json::from_str(&text).expect("a listing is an array")
     }
 
     /// The tasks of a service that run and whose desired state is `running`. Returns no tasks if
     /// the command fails.
-    pub fn running(&self, service: &str) -> Vec<Value> {
+    pub(crate) fn running(&self, service: &str) -> Vec<Value> {
         let Some(Value::Array(mut tasks)) = self.json(&format!("service ps {service}")) else {
             return Vec::new();
         };
@@ -277,7 +277,7 @@ impl Node {
     }
 
     /// Whether `node ls` on this node shows a node with this hostname and this status.
-    pub fn sees(&self, hostname: &str, status: &str) -> bool {
+    pub(crate) fn sees(&self, hostname: &str, status: &str) -> bool {
         let Some(Value::Array(nodes)) = self.json("node ls") else {
             return false;
         };
@@ -288,30 +288,30 @@ impl Node {
 
     /// Sends `GET` to a port that the cluster publishes, at the address of this node. Returns the
     /// status and the body.
-    pub fn http(&self, port: u16, path: &str) -> Option<(u16, String)> {
+    pub(crate) fn http(&self, port: u16, path: &str) -> Option<(u16, String)> {
         http(SocketAddr::new(self.ip, port), path)
     }
 
     /// Returns the log as soon as it contains `text`. A node can answer before it has written its lines.
     #[track_caller]
-    pub fn log_with(&self, text: &str) -> String {
+    pub(crate) fn log_with(&self, text: &str) -> String {
         wait_for(&format!("the log contains '{text}'"), || {
             let log = std::fs::read_to_string(self.data_dir.join("minicloud.log"));
             log.ok().filter(|log| log.contains(text))
         })
     }
 
-    pub fn pid(&self) -> Option<Pid> {
+    pub(crate) fn pid(&self) -> Option<Pid> {
         let text = std::fs::read_to_string(self.data_dir.join("minicloud.pid")).ok()?;
         Pid::from_raw(text.trim().parse().ok()?)
     }
 
-    pub fn is_running(&self) -> bool {
+    pub(crate) fn is_running(&self) -> bool {
         self.pid().is_some_and(|pid| test_kill_process(pid).is_ok())
     }
 
     /// Kills the node's process and waits until it is gone.
-    pub fn kill(&self) {
+    pub(crate) fn kill(&self) {
         self.kill_without_waiting();
         wait(Duration::from_secs(5), || {
             (!self.is_running()).then_some(())
@@ -319,7 +319,7 @@ impl Node {
     }
 
     /// Kills the node's process. The kernel may still hold its files when this returns.
-    pub fn kill_without_waiting(&self) {
+    pub(crate) fn kill_without_waiting(&self) {
         if let Some(pid) = self.pid() {
             let _ = kill_process(pid, Signal::KILL);
         }
@@ -327,7 +327,7 @@ impl Node {
 }
 
 /// Sends `GET` over HTTP/1.1. Returns the status and the body, or `None` if there is no response.
-pub fn http(address: SocketAddr, path: &str) -> Option<(u16, String)> {
+pub(crate) fn http(address: SocketAddr, path: &str) -> Option<(u16, String)> {
     let mut stream = TcpStream::connect_timeout(&address, Duration::from_secs(2)).ok()?;
     stream
         .set_read_timeout(Some(Duration::from_secs(15)))
@@ -346,19 +346,19 @@ pub fn http(address: SocketAddr, path: &str) -> Option<(u16, String)> {
 
 /// Waits until `look` returns a value. The test fails after [`TIMEOUT`].
 #[track_caller]
-pub fn wait_for<T>(what: &str, look: impl FnMut() -> Option<T>) -> T {
+pub(crate) fn wait_for<T>(what: &str, look: impl FnMut() -> Option<T>) -> T {
     wait_at_most(TIMEOUT, what, look)
 }
 
 /// Like [`wait_for`], for something that needs much CPU time.
 #[track_caller]
-pub fn wait_at_most<T>(timeout: Duration, what: &str, look: impl FnMut() -> Option<T>) -> T {
+pub(crate) fn wait_at_most<T>(timeout: Duration, what: &str, look: impl FnMut() -> Option<T>) -> T {
     wait(timeout, look).unwrap_or_else(|| panic!("this did not happen within {timeout:?}: {what}"))
 }
 
 /// Waits until `condition` holds. The test fails after [`TIMEOUT`].
 #[track_caller]
-pub fn wait_until(what: &str, mut condition: impl FnMut() -> bool) {
+pub(crate) fn wait_until(what: &str, mut condition: impl FnMut() -> bool) {
     wait_for(what, || condition().then_some(()));
 }
 
@@ -379,7 +379,7 @@ fn wait<T>(timeout: Duration, mut look: impl FnMut() -> Option<T>) -> Option<T> 
 }
 
 /// Deploys DockerCoins with one worker and waits until every task runs. Its page is on port 8000.
-pub fn deploy_dockercoins(node: &Node) {
+pub(crate) fn deploy_dockercoins(node: &Node) {
     node.ok("network create --driver overlay --attachable dockercoins");
     for command in [
         "service create --network dockercoins --name redis redis",
@@ -393,7 +393,7 @@ pub fn deploy_dockercoins(node: &Node) {
 }
 
 /// The component of a guest that is built for tests.
-pub fn guest(name: &str) -> PathBuf {
+pub(crate) fn guest(name: &str) -> PathBuf {
     let path = Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("../../guests/target/wasm32-wasip2/release")
         .join(format!("{name}.wasm"));
@@ -407,12 +407,12 @@ pub fn guest(name: &str) -> PathBuf {
 
 /// Splits a command line into words as a shell does, but expands nothing.
 #[track_caller]
-pub fn words(command: &str) -> Vec<String> {
+pub(crate) fn words(command: &str) -> Vec<String> {
     shlex::split(command).unwrap_or_else(|| panic!("a quote is not closed: {command}"))
 }
 
 /// Quotes a value that may contain spaces, for use in a command line.
-pub fn quote(value: impl AsRef<OsStr>) -> String {
+pub(crate) fn quote(value: impl AsRef<OsStr>) -> String {
     let text = value.as_ref().to_str().expect("the value is UTF-8");
     shlex::try_quote(text)
         .expect("the value has no NUL byte")

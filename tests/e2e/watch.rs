@@ -9,7 +9,7 @@ mod refusals;
 mod sessions;
 mod stats_and_logs;
 mod tap;
-pub mod why;
+pub(crate) mod why;
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -19,10 +19,10 @@ use std::time::Duration;
 use crate::support::{Node, guest, http, quote};
 
 /// Clients that repeat one request until they are dropped.
-pub struct Clients(Arc<AtomicBool>);
+pub(crate) struct Clients(Arc<AtomicBool>);
 
 impl Clients {
-    pub fn start(count: usize, node: &Node, port: u16, path: &'static str) -> Clients {
+    pub(crate) fn start(count: usize, node: &Node, port: u16, path: &'static str) -> Clients {
         let (stop, address) = (
             Arc::new(AtomicBool::new(false)),
             SocketAddr::new(node.ip, port),
@@ -48,7 +48,7 @@ impl Drop for Clients {
 
 /// Creates a service from a test guest. `component` can be followed by its arguments.
 #[track_caller]
-pub fn create(node: &Node, name: &str, flags: &str, component: &str) {
+pub(crate) fn create(node: &Node, name: &str, flags: &str, component: &str) {
     let (component, arguments) = component.split_once(' ').unwrap_or((component, ""));
     let separator = if component.starts_with("http") {
         '_'
@@ -66,7 +66,7 @@ pub fn create(node: &Node, name: &str, flags: &str, component: &str) {
     ));
 }
 
-pub fn in_repository(path: &str) -> std::path::PathBuf {
+pub(crate) fn in_repository(path: &str) -> std::path::PathBuf {
     std::path::Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("../..")
         .join(path)

@@ -10,14 +10,14 @@ use minicloud_core::time::Timestamp;
 const NODES: usize = 3;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Fence {
+pub(crate) enum Fence {
     Kept,
     /// A copy continues to answer the leader of an earlier epoch.
     Removed,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Disks {
+pub(crate) enum Disks {
     /// They keep what they have synced. The roles have no history, as in a cluster of version 0.4.
     Honest,
     /// One of them loses data once. A copy that compares its position reaches all others.
@@ -29,7 +29,7 @@ pub enum Disks {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Setup {
+pub(crate) struct Setup {
     pub copies: usize,
     pub min_copies: u32,
     /// The number of changes to the roles. Those of the history are not counted.
@@ -45,7 +45,7 @@ pub struct Setup {
 type Log = Vec<(u64, usize)>;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct World {
+pub(crate) struct World {
     setup: Setup,
     roles: Arc<CopySet>,
     /// The requests that name the current version. They can commit at any later time.
@@ -87,7 +87,7 @@ struct View {
 
 /// Two numbers are a leader and a follower.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Action {
+pub(crate) enum Action {
     Learn(usize),
     Write(usize),
     Connect(usize, usize),
@@ -115,7 +115,7 @@ impl Setup {
 
 impl World {
     /// All copies are in sync and connected.
-    pub fn new(setup: Setup) -> World {
+    pub(crate) fn new(setup: Setup) -> World {
         let mut roles = CopySet::new(id(0), 1);
         roles.history.is_kept = setup.keeps_history();
         let first = [
@@ -163,7 +163,7 @@ impl World {
     }
 
     /// A disk that has lost data can still be listed as in sync, but no task may continue from it.
-    pub fn has_lost_nothing(&self) -> bool {
+    pub(crate) fn has_lost_nothing(&self) -> bool {
         let has_all = |node: &NodeId| {
             let index = node.0 as usize;
             self.victim == Some(index) || self.nodes[index].log.starts_with(&self.acknowledged)
@@ -171,17 +171,17 @@ impl World {
         !self.has_conflict && self.roles.in_sync.iter().all(has_all)
     }
 
-    pub fn has_two_writers(&self) -> bool {
+    pub(crate) fn has_two_writers(&self) -> bool {
         self.acknowledged
             .windows(2)
             .any(|pair| pair[0].0 < pair[1].0)
     }
 
-    pub fn has_rejoined(&self) -> bool {
+    pub(crate) fn has_rejoined(&self) -> bool {
         self.roles.followers().any(|node| node == id(0))
     }
 
-    pub fn actions(&self) -> Vec<Action> {
+    pub(crate) fn actions(&self) -> Vec<Action> {
         let mut actions = Vec::new();
         let steps = self.requests.iter().copied().chain(self.steps_of_planner());
         let is_possible = |step: &CopyStep| self.steps < self.setup.steps_max || !is_counted(*step);
@@ -231,7 +231,7 @@ impl World {
     }
 
     /// Returns `None` if the action is not possible.
-    pub fn take(&mut self, action: Action) -> Option<()> {
+    pub(crate) fn take(&mut self, action: Action) -> Option<()> {
         match action {
             Action::Learn(node) => self.learn(node),
             Action::Write(node) => {

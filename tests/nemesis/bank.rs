@@ -48,7 +48,7 @@ fn a_bank_survives_disks_that_are_emptied_or_put_back() {
     run_with(8, lose_disk);
 }
 
-pub fn run(faults: usize) {
+pub(super) fn run(faults: usize) {
     run_with(faults, cause_fault);
 }
 

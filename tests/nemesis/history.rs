@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// An operation on a register. Times are in microseconds since the start of the load.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Operation {
+pub(super) struct Operation {
     pub register: usize,
     pub kind: Kind,
     /// 0 is the value before the first write.
@@ -26,7 +26,7 @@ pub struct Operation {
 
 /// Reads that failed are not recorded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Kind {
+pub(super) enum Kind {
     Read,
     Written,
     /// The node has rejected the write, so the value must never appear.
@@ -67,7 +67,7 @@ impl Zone {
 }
 
 /// Returns a description of each contradiction.
-pub fn violations(history: &[Operation]) -> Vec<String> {
+pub(super) fn violations(history: &[Operation]) -> Vec<String> {
     let registers: BTreeSet<usize> = history.iter().map(|operation| operation.register).collect();
     let mut found = Vec::new();
     for register in registers {

@@ -18,21 +18,21 @@ use tokio::time::timeout;
 use super::history::{Kind, Operation};
 use crate::support::{Node, http};
 
-pub const REGISTERS: usize = 4;
+pub(super) const REGISTERS: usize = 4;
 const LABEL: &str = "value";
 /// The published port that the clients request.
-pub const PORT: u16 = 8080;
+pub(super) const PORT: u16 = 8080;
 /// A client gives up after this time, and the result of its operation is unknown.
 const OPERATION_TIMEOUT: Duration = Duration::from_secs(9);
 const PAUSE: Duration = Duration::from_millis(10);
 const PAUSE_AFTER_ERROR: Duration = Duration::from_millis(50);
 
-pub fn register_name(register: usize) -> String {
+pub(super) fn register_name(register: usize) -> String {
     format!("register{register}")
 }
 
 /// The running clients. They end when this is dropped.
-pub struct Load {
+pub(super) struct Load {
     shared: Arc<Shared>,
     threads: Vec<JoinHandle<()>>,
 }
@@ -57,7 +57,7 @@ struct Requests {
 
 impl Load {
     /// Starts the clients. `hub` is the network namespace from which they request the port.
-    pub fn start(nodes: &[Node], managers: usize, hub: &str) -> Load {
+    pub(super) fn start(nodes: &[Node], managers: usize, hub: &str) -> Load {
         let shared = Arc::new(Shared {
             start: Instant::now(),
             is_ending: AtomicBool::new(false),
@@ -89,13 +89,13 @@ impl Load {
     }
 
     /// Returns the time since the start of the load in microseconds, as in the history.
-    pub fn now(&self) -> i64 {
+    pub(super) fn now(&self) -> i64 {
         self.shared.now()
     }
 
     /// Returns the time from `since` to the first acknowledgment of a write that began after
     /// `since`. Returns `None` if there is none yet. Considers only writes through these nodes.
-    pub fn first_write(&self, since: i64, nodes: &[usize]) -> Option<Duration> {
+    pub(super) fn first_write(&self, since: i64, nodes: &[usize]) -> Option<Duration> {
         let history = self.shared.history.lock().unwrap();
         let written = history.iter().filter(|operation| {
             operation.kind == Kind::Written
@@ -107,7 +107,7 @@ impl Load {
     }
 
     /// Whether every node has answered a request to the published port that began after `since`.
-    pub fn all_answered(&self, since: i64) -> bool {
+    pub(super) fn all_answered(&self, since: i64) -> bool {
         let requests = self.shared.requests.lock().unwrap();
         requests
             .iter()
@@ -115,7 +115,7 @@ impl Load {
     }
 
     /// Stops the clients, and returns the history of the registers.
-    pub fn stop(mut self) -> Vec<Operation> {
+    pub(super) fn stop(mut self) -> Vec<Operation> {
         self.end();
         let mut history = self.shared.history.lock().unwrap().clone();
         history.sort_by_key(|operation| operation.end);

@@ -12,14 +12,14 @@ use crate::support::machines::Machines;
 use crate::support::{Cluster, Node, wait_for, wait_until};
 
 /// The numbers of the nodes that are managers at the start.
-pub const MANAGERS: RangeInclusive<usize> = 1..=5;
-pub const NODES: RangeInclusive<usize> = 1..=7;
+pub(super) const MANAGERS: RangeInclusive<usize> = 1..=5;
+pub(super) const NODES: RangeInclusive<usize> = 1..=7;
 const TASKS: usize = 7;
 
 /// Two clusters of this size at the same time would disturb each other.
 static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
 
-pub struct Testbed {
+pub(super) struct Testbed {
     load: Option<Load>,
     pub cluster: Cluster,
     pub machines: Machines,
@@ -29,12 +29,12 @@ pub struct Testbed {
 impl Testbed {
     /// Starts the nodes and the clients. Returns `None` and skips the test if it does not run as
     /// root.
-    pub fn new() -> Option<Testbed> {
+    pub(super) fn new() -> Option<Testbed> {
         Testbed::with(|_| {})
     }
 
     /// Like [`Testbed::new`]. `prepare` can change the nodes before they start.
-    pub fn with(prepare: impl FnOnce(&mut Cluster)) -> Option<Testbed> {
+    pub(super) fn with(prepare: impl FnOnce(&mut Cluster)) -> Option<Testbed> {
         let turn = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
         let machines = Machines::new(*NODES.end())?;
         let mut cluster = machines.prepare_nodes();
@@ -68,12 +68,12 @@ impl Testbed {
     }
 
     /// The node with this number, which starts at 1.
-    pub fn node(&self, number: usize) -> &Node {
+    pub(super) fn node(&self, number: usize) -> &Node {
         &self.cluster.nodes[number - 1]
     }
 
     /// Returns the number of the leader.
-    pub fn leader(&self) -> usize {
+    pub(super) fn leader(&self) -> usize {
         wait_for("the cluster has a leader", || {
             let seen = MANAGERS.filter_map(|witness| self.cluster.leader(witness - 1));
             seen.map(|leader| leader + 1).next()
@@ -81,20 +81,20 @@ impl Testbed {
     }
 
     /// Drops all packets from one group of nodes to another group.
-    pub fn cut(&self, from: &[usize], to: &[usize]) {
+    pub(super) fn cut(&self, from: &[usize], to: &[usize]) {
         for receiver in to {
             self.machines.cut(from, *receiver);
         }
     }
 
-    pub fn signal(&self, number: usize, signal: Signal) {
+    pub(super) fn signal(&self, number: usize, signal: Signal) {
         let pid = self.node(number).pid().expect("the node runs");
         kill_process(pid, signal).expect("the process exists");
     }
 
     /// Waits until one of these nodes acknowledges a write that began after `since`, the time of
     /// the fault. Prints and returns the time from the fault to the acknowledgment.
-    pub fn wait_for_write(&self, fault: &str, since: i64, nodes: &[usize]) -> Duration {
+    pub(super) fn wait_for_write(&self, fault: &str, since: i64, nodes: &[usize]) -> Duration {
         let load = self.load.as_ref().expect("the clients run");
         let time = wait_for("the cluster accepts writes again", || {
             load.first_write(since, nodes)
@@ -103,12 +103,12 @@ impl Testbed {
         time
     }
 
-    pub fn now(&self) -> i64 {
+    pub(super) fn now(&self) -> i64 {
         self.load.as_ref().expect("the clients run").now()
     }
 
     /// Waits until all nodes are ready and all tasks run.
-    pub fn settle(&self) {
+    pub(super) fn settle(&self) {
         wait_until("all nodes are ready again", || {
             self.rows(1, "node ls").is_some_and(|nodes| {
                 let is_ready = |node: &Value| {
@@ -131,7 +131,7 @@ impl Testbed {
 
     /// Ends the test. Checks that all nodes and tasks recover, that the service answers through
     /// every node, that all managers have the same state, and that the history is linearizable.
-    pub fn finish(mut self) {
+    pub(super) fn finish(mut self) {
         self.settle();
         let load = self.load.take().expect("the clients run");
         let since = load.now();
@@ -161,7 +161,7 @@ impl Testbed {
 }
 
 /// Makes a node join the cluster of `manager`.
-pub fn join(manager: &Node, node: &Node, number: usize, role: &str) {
+pub(super) fn join(manager: &Node, node: &Node, number: usize, role: &str) {
     let token = manager.ok(&format!("join-token -q {role}"));
     node.ok(&format!(
         "join --hostname node{number} --advertise-addr eth0 --token {} {}",

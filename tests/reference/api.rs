@@ -19,7 +19,7 @@ const CONVENTIONS: &str = "\
     refusal has the status 403. \
     Ignore fields and lines of a stream that you do not know, because later versions add some.";
 
-pub fn check(document: &Value) {
+pub(super) fn check(document: &Value) {
     let mut page = Page::new("API", "api reference");
     page.paragraph(text(&document["info"]["description"]));
     page.block(EXAMPLE);

@@ -24,7 +24,7 @@ const RETRY_DELAY: Duration = Duration::from_millis(200);
 /// Access of one node to the disk of its machine. It fails after the machine has crashed. Clones
 /// share the disk.
 #[derive(Clone)]
-pub struct SimDisk {
+pub(crate) struct SimDisk {
     state: Arc<Mutex<State>>,
     /// The number of crashes before the node started.
     crashes: u64,
@@ -63,7 +63,7 @@ enum Change {
 }
 
 impl SimDisk {
-    pub fn new(seed: u64) -> SimDisk {
+    pub(crate) fn new(seed: u64) -> SimDisk {
         let state = State {
             random: StdRng::seed_from_u64(seed),
             files: BTreeMap::new(),
@@ -80,7 +80,7 @@ impl SimDisk {
     }
 
     /// Returns the disk for a node that starts now.
-    pub fn after_restart(&self) -> SimDisk {
+    pub(crate) fn after_restart(&self) -> SimDisk {
         SimDisk {
             crashes: self.state().crashes,
             is_closing: Arc::default(),
@@ -89,18 +89,18 @@ impl SimDisk {
     }
 
     /// Whether there is a log or a state on the disk.
-    pub fn has_databases(&self) -> bool {
+    pub(crate) fn has_databases(&self) -> bool {
         !self.state().files.is_empty()
     }
 
     /// Fills the disk, or frees space.
-    pub fn set_full(&self, is_full: bool) {
+    pub(crate) fn set_full(&self, is_full: bool) {
         self.state().is_full.send_replace(is_full);
     }
 
     /// The machine loses power. Each unsynced change survives or is lost, independently of the
     /// others.
-    pub fn crash(&self) {
+    pub(crate) fn crash(&self) {
         let mut state = self.state();
         let state = &mut *state;
         state.crashes += 1;

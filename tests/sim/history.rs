@@ -13,11 +13,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The position of an event in the order in which requests and answers happened.
-pub type Tick = u64;
+pub(crate) type Tick = u64;
 
 /// The result of a write, as its client knows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Ended {
+pub(crate) enum Ended {
     /// The write was acknowledged.
     Done(Tick),
     /// The write has certainly failed.
@@ -38,7 +38,7 @@ struct Read {
 }
 
 #[derive(Default)]
-pub struct History {
+pub(crate) struct History {
     tick: Tick,
     writes: BTreeMap<u64, Write>,
     reads: Vec<Read>,
@@ -46,13 +46,13 @@ pub struct History {
 
 impl History {
     /// Returns the position of the next event.
-    pub fn tick(&mut self) -> Tick {
+    pub(crate) fn tick(&mut self) -> Tick {
         self.tick += 1;
         self.tick
     }
 
     /// A client starts to write an element.
-    pub fn write(&mut self, element: u64) {
+    pub(crate) fn write(&mut self, element: u64) {
         let write = Write {
             invoked: self.tick(),
             ended: Ended::Unknown,
@@ -61,13 +61,13 @@ impl History {
     }
 
     /// The write of an element was acknowledged.
-    pub fn done(&mut self, element: u64) {
+    pub(crate) fn done(&mut self, element: u64) {
         let tick = self.tick();
         self.ended(element, Ended::Done(tick));
     }
 
     /// The write of an element has certainly failed.
-    pub fn not_done(&mut self, element: u64) {
+    pub(crate) fn not_done(&mut self, element: u64) {
         self.ended(element, Ended::NotDone);
     }
 
@@ -80,7 +80,7 @@ impl History {
     }
 
     /// A read that started at `invoked` has returned these elements.
-    pub fn read(&mut self, invoked: Tick, seen: BTreeSet<u64>) {
+    pub(crate) fn read(&mut self, invoked: Tick, seen: BTreeSet<u64>) {
         let answered = self.tick();
         self.reads.push(Read {
             invoked,
@@ -91,7 +91,7 @@ impl History {
 
     /// The numbers of acknowledged writes, of failed writes, of writes with an unknown result, and
     /// of reads.
-    pub fn counts(&self) -> (usize, usize, usize, usize) {
+    pub(crate) fn counts(&self) -> (usize, usize, usize, usize) {
         let (mut done, mut not_done, mut unknown) = (0, 0, 0);
         for write in self.writes.values() {
             match write.ended {
@@ -104,7 +104,7 @@ impl History {
     }
 
     /// The elements whose writes were acknowledged.
-    pub fn acknowledged(&self) -> BTreeSet<u64> {
+    pub(crate) fn acknowledged(&self) -> BTreeSet<u64> {
         self.writes
             .iter()
             .filter(|(_, write)| matches!(write.ended, Ended::Done(_)))
@@ -113,7 +113,7 @@ impl History {
     }
 
     /// Describes each reason why the history is not linearizable.
-    pub fn violations(&self) -> Vec<String> {
+    pub(crate) fn violations(&self) -> Vec<String> {
         let mut wrong = Vec::new();
         for read in &self.reads {
             for (element, write) in &self.writes {

@@ -15,11 +15,11 @@ const BYTES_MAX: usize = 64 << 20;
 
 /// The log of one simulation. Clones share it.
 #[derive(Clone, Default)]
-pub struct Log(Arc<Mutex<Vec<u8>>>);
+pub(crate) struct Log(Arc<Mutex<Vec<u8>>>);
 
 impl Log {
     /// Runs a simulation and records its log.
-    pub fn record<T>(&self, simulation: impl FnOnce() -> T) -> T {
+    pub(crate) fn record<T>(&self, simulation: impl FnOnce() -> T) -> T {
         let subscriber = tracing_subscriber::fmt()
             .with_env_filter(EnvFilter::new("minicloud_node=debug,sim=info"))
             .with_ansi(false)
@@ -29,7 +29,7 @@ impl Log {
         tracing::subscriber::with_default(subscriber, simulation)
     }
 
-    pub fn save(&self, path: &Path) {
+    pub(crate) fn save(&self, path: &Path) {
         std::fs::write(path, &*self.0.lock().unwrap()).unwrap();
     }
 }

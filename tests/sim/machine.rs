@@ -29,7 +29,7 @@ use tokio::time::{Instant, timeout};
 use super::disk::SimDisk;
 use super::net::Net;
 
-pub struct Machine {
+pub(crate) struct Machine {
     pub hostname: String,
     pub address: SocketAddr,
     /// The data directory. It gets a new path after each crash, because Tokio tasks of the crashed
@@ -44,7 +44,7 @@ pub struct Machine {
 }
 
 /// A running node.
-pub struct Running {
+pub(crate) struct Running {
     pub member: Arc<Member>,
     pub executor: Arc<FakeExecutor>,
     pub switch: Switch,
@@ -80,7 +80,12 @@ impl Random for SimRandom {
 
 impl Machine {
     /// `start` is the time at which the simulation started.
-    pub fn new(number: usize, folders: &Path, start: Instant, random: &mut StdRng) -> Machine {
+    pub(crate) fn new(
+        number: usize,
+        folders: &Path,
+        start: Instant,
+        random: &mut StdRng,
+    ) -> Machine {
         let last_byte = u8::try_from(number + 1).unwrap();
         Machine {
             hostname: format!("m{number}"),
@@ -95,7 +100,7 @@ impl Machine {
     }
 
     /// Returns the environment of a node that starts now.
-    pub fn env(&mut self) -> Env {
+    pub(crate) fn env(&mut self) -> Env {
         let random = StdRng::seed_from_u64(self.random.next_u64());
         Env {
             clock: Arc::new(SimClock {
@@ -107,33 +112,33 @@ impl Machine {
         }
     }
 
-    pub fn data_dir(&self) -> DataDir {
+    pub(crate) fn data_dir(&self) -> DataDir {
         DataDir::lock(&self.folder).unwrap()
     }
 
     /// Fills the disk, or frees space.
-    pub fn set_disk_full(&self, is_full: bool) {
+    pub(crate) fn set_disk_full(&self, is_full: bool) {
         self.disk.set_full(is_full);
     }
 
     /// Whether the data directory contains a node.
-    pub fn has_node(&self) -> bool {
+    pub(crate) fn has_node(&self) -> bool {
         self.folder.join("node.json").exists()
     }
 
     /// The node in the data directory.
-    pub fn node(&self) -> NodeId {
+    pub(crate) fn node(&self) -> NodeId {
         let text = fs::read(self.folder.join("node.json")).unwrap();
         let file: serde_json::Value = serde_json::from_slice(&text).unwrap();
         serde_json::from_value(file["node"].clone()).unwrap()
     }
 
-    pub fn has_log(&self) -> bool {
+    pub(crate) fn has_log(&self) -> bool {
         self.disk.has_databases()
     }
 
     /// Starts the node in the data directory.
-    pub async fn start(&mut self, net: &Net, tuning: Tuning) {
+    pub(crate) async fn start(&mut self, net: &Net, tuning: Tuning) {
         let env = self.env();
         let dir = self.data_dir();
         let certified = dir.identity().unwrap().certified;
@@ -204,7 +209,7 @@ impl Machine {
 
     /// The machine loses power. Its network and its disk stop immediately, even if Tokio tasks of
     /// the node still run.
-    pub fn crash(&mut self, net: &Net) {
+    pub(crate) fn crash(&mut self, net: &Net) {
         let Some(running) = self.running.take() else {
             return;
         };
@@ -217,7 +222,7 @@ impl Machine {
     }
 
     /// The machine loses power and all its data.
-    pub fn erase(&mut self, net: &Net) {
+    pub(crate) fn erase(&mut self, net: &Net) {
         self.crash(net);
         self.folder = self.next_folder();
         self.disk = SimDisk::new(self.random.next_u64());
@@ -241,7 +246,7 @@ impl Machine {
 
 impl Running {
     /// Panics if consensus has stopped by itself, for example because of a panic inside it.
-    pub fn assert_consensus_runs(&self) {
+    pub(crate) fn assert_consensus_runs(&self) {
         let Some(cluster) = self.member.cluster.get() else {
             return;
         };

@@ -10,10 +10,10 @@
 //!
 //! Everything above the transport, the clock, the random source and the disk is production code,
 //! except for what a task needs: the executor, the images, the files and the logs are fakes.
-pub mod disk;
-pub mod history;
-pub mod log;
-pub mod machine;
-pub mod net;
-pub mod trace;
-pub mod world;
+pub(crate) mod disk;
+pub(crate) mod history;
+pub(crate) mod log;
+pub(crate) mod machine;
+pub(crate) mod net;
+pub(crate) mod trace;
+pub(crate) mod world;

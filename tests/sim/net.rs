@@ -32,7 +32,7 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The network of one world. Clones share the network.
 #[derive(Clone)]
-pub struct Net {
+pub(crate) struct Net {
     state: Arc<Mutex<State>>,
     /// The number of changes that affect which nodes reach each other.
     changes: watch::Sender<u64>,
@@ -52,14 +52,14 @@ struct State {
 /// The probabilities that the port of a node is reported as closed. A lost machine reports nothing, and a firewall can
 /// answer for a node that runs.
 #[derive(Clone, Copy)]
-pub struct ClosedPorts {
+pub(crate) struct ClosedPorts {
     pub rightly: f64,
     pub wrongly: f64,
 }
 
 /// The delay and the loss of packets, and the bandwidth.
 #[derive(Clone, Copy, Debug)]
-pub struct Conditions {
+pub(crate) struct Conditions {
     pub delay: Duration,
     /// The probability that a packet is lost. Its data is sent again and arrives later.
     pub loss: f64,
@@ -86,7 +86,7 @@ struct Endpoint {
 }
 
 impl Net {
-    pub fn new(seed: u64) -> Net {
+    pub(crate) fn new(seed: u64) -> Net {
         let state = State {
             random: StdRng::seed_from_u64(seed),
             conditions: Conditions::default(),
@@ -105,7 +105,7 @@ impl Net {
     }
 
     /// Starts a node at its address. This breaks the links of its previous incarnation.
-    pub fn attach(&self, address: SocketAddr, certified: Certified) -> SimTransport {
+    pub(crate) fn attach(&self, address: SocketAddr, certified: Certified) -> SimTransport {
         let (incoming, accepted) = mpsc::unbounded_channel();
         let mut state = self.state();
         state.incarnations += 1;
@@ -128,28 +128,28 @@ impl Net {
     }
 
     /// Removes a node. Its peers get no message about it.
-    pub fn detach(&self, address: SocketAddr) {
+    pub(crate) fn detach(&self, address: SocketAddr) {
         self.state().endpoints.remove(&address);
         self.changed();
     }
 
     /// Blocks everything that is sent from `from` to `to`.
-    pub fn block(&self, from: SocketAddr, to: SocketAddr) {
+    pub(crate) fn block(&self, from: SocketAddr, to: SocketAddr) {
         self.state().blocked.insert((from, to));
         self.changed();
     }
 
     /// Removes all blocks.
-    pub fn heal(&self) {
+    pub(crate) fn heal(&self) {
         self.state().blocked.clear();
         self.changed();
     }
 
-    pub fn set_conditions(&self, conditions: Conditions) {
+    pub(crate) fn set_conditions(&self, conditions: Conditions) {
         self.state().conditions = conditions;
     }
 
-    pub fn set_closed_ports(&self, closed_ports: ClosedPorts) {
+    pub(crate) fn set_closed_ports(&self, closed_ports: ClosedPorts) {
         self.state().closed_ports = closed_ports;
     }
 
@@ -239,7 +239,7 @@ impl Direction {
 }
 
 /// The connection of one node to the network.
-pub struct SimTransport {
+pub(crate) struct SimTransport {
     net: Net,
     address: SocketAddr,
     incarnation: u64,
@@ -348,7 +348,7 @@ impl SimTransport {
 }
 
 /// One end of a link.
-pub struct SimLink {
+pub(crate) struct SimLink {
     net: Net,
     /// The direction from this end to the other one.
     direction: Direction,

@@ -4,12 +4,12 @@ use tokio::sync::watch;
 use tracing::info;
 
 /// Adds an event to the log.
-pub fn note(event: impl AsRef<str>) {
+pub(crate) fn note(event: impl AsRef<str>) {
     info!(target: "sim", "{}", event.as_ref());
 }
 
 /// Adds each election that this node wins to the log.
-pub async fn note_elections(hostname: String, mut leadership: watch::Receiver<Leadership>) {
+pub(crate) async fn note_elections(hostname: String, mut leadership: watch::Receiver<Leadership>) {
     while leadership.changed().await.is_ok() {
         let now = *leadership.borrow_and_update();
         if now.leading {

@@ -28,13 +28,13 @@ use tokio::time::Instant;
 use super::machine::Machine;
 use super::net::Net;
 use super::trace::{note, note_elections};
-pub use deployments::carry_out_deployments;
-pub use faults::set_role;
+pub(crate) use deployments::carry_out_deployments;
+pub(crate) use faults::set_role;
 
 const SERVICE: ServiceId = ServiceId(1);
 
 /// The simulated machines and their network.
-pub struct World {
+pub(crate) struct World {
     pub random: StdRng,
     pub net: Net,
     pub machines: Vec<Machine>,
@@ -50,12 +50,12 @@ pub struct World {
 
 impl World {
     /// Creates a cluster with this many managers and one worker, and a service.
-    pub async fn create_cluster(seed: u64, managers: usize) -> World {
+    pub(crate) async fn create_cluster(seed: u64, managers: usize) -> World {
         World::create_tuned_cluster(seed, managers, Tuning::default()).await
     }
 
     /// The seed can still change the settings of snapshots and appends.
-    pub async fn create_tuned_cluster(seed: u64, managers: usize, tuning: Tuning) -> World {
+    pub(crate) async fn create_tuned_cluster(seed: u64, managers: usize, tuning: Tuning) -> World {
         let mut random = StdRng::seed_from_u64(seed);
         seed_elections(random.next_u64());
         let net = Net::new(random.next_u64());
@@ -132,27 +132,27 @@ impl World {
     }
 
     /// The log and state of a node, or `None` if it is down or a worker.
-    pub fn cluster(&self, at: usize) -> Option<Cluster> {
+    pub(crate) fn cluster(&self, at: usize) -> Option<Cluster> {
         let running = self.machines[at].running.as_ref()?;
         running.member.cluster.get()
     }
 
     /// All managers that are running.
-    pub fn clusters(&self) -> Vec<Cluster> {
+    pub(crate) fn clusters(&self) -> Vec<Cluster> {
         (0..self.machines.len())
             .filter_map(|at| self.cluster(at))
             .collect()
     }
 
     /// All managers that are running, with their hostnames.
-    pub fn named_clusters(&self) -> Vec<(String, Cluster)> {
+    pub(crate) fn named_clusters(&self) -> Vec<(String, Cluster)> {
         let machines = 0..self.machines.len();
         machines
             .filter_map(|at| Some((self.machines[at].hostname.clone(), self.cluster(at)?)))
             .collect()
     }
 
-    pub async fn start(&mut self, at: usize) {
+    pub(crate) async fn start(&mut self, at: usize) {
         self.machines[at].start(&self.net, self.tuning).await;
         if let Some(cluster) = self.cluster(at) {
             let hostname = self.machines[at].hostname.clone();
@@ -211,7 +211,7 @@ impl World {
     }
 }
 
-pub fn script_tasks(executor: &FakeExecutor) {
+pub(crate) fn script_tasks(executor: &FakeExecutor) {
     automation::script_tasks(executor);
     deployments::script_tasks(executor);
 }

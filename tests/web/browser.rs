@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use crate::support::TIMEOUT;
 
 /// A running ChromeDriver. It is killed when dropped.
-pub struct Driver {
+pub(crate) struct Driver {
     process: Child,
     address: String,
     profile: PathBuf,
@@ -18,7 +18,7 @@ pub struct Driver {
 
 impl Driver {
     /// Starts ChromeDriver on a free port. The browser keeps its data in `home`.
-    pub fn start(home: &Path) -> Driver {
+    pub(crate) fn start(home: &Path) -> Driver {
         let mut process = Command::new("chromedriver")
             .arg("--port=0")
             .env("HOME", home)
@@ -46,7 +46,7 @@ impl Driver {
     }
 
     /// Opens a browser with these additional arguments.
-    pub async fn open_browser(&self, additional: &[&str]) -> Client {
+    pub(crate) async fn open_browser(&self, additional: &[&str]) -> Client {
         let arguments = [
             "--headless",
             "--no-sandbox",
@@ -110,7 +110,7 @@ impl WebDriverCompatibleCommand for ReadLog {
 }
 
 /// The entries of the log `browser` or `performance`.
-pub async fn read_log(browser: &Client, kind: &'static str) -> Vec<Value> {
+pub(crate) async fn read_log(browser: &Client, kind: &'static str) -> Vec<Value> {
     match browser.issue_cmd(ReadLog { kind }).await.unwrap() {
         Value::Array(entries) => entries,
         other => panic!("a log is an array, not {other}"),
@@ -118,7 +118,7 @@ pub async fn read_log(browser: &Client, kind: &'static str) -> Vec<Value> {
 }
 
 /// The text of an element. Waits until the page has it.
-pub async fn text_of(browser: &Client, selector: &str) -> String {
+pub(crate) async fn text_of(browser: &Client, selector: &str) -> String {
     browser
         .wait()
         .at_most(TIMEOUT)

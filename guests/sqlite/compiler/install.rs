@@ -28,7 +28,7 @@ const TOOLS: [(&str, &str); 2] = [("clang", "CC_wasm32_wasip2"), ("ar", "AR_wasm
 /// variables that Cargo needs.
 ///
 /// Several processes may call this at once.
-pub fn install(cache: &Path) -> Result<Vec<(&'static str, PathBuf)>, String> {
+pub(crate) fn install(cache: &Path) -> Result<Vec<(&'static str, PathBuf)>, String> {
     let mut version = DefaultHasher::new();
     (FILES, NODE).hash(&mut version);
     let folder = cache.join(format!("clang-{:016x}", version.finish()));

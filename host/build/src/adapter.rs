@@ -20,11 +20,11 @@ use crate::providers::Tools;
 use crate::settings::WIT_VARIABLE;
 
 /// What an adapter has found out, in its work folder.
-pub const REPORT: &str = "report.json";
+pub(crate) const REPORT: &str = "report.json";
 /// The folders of `/app` in which the adapters put what they generate.
 const GENERATED: [&str; 2] = [".minicloud/", "__minicloud__/"];
 
-pub struct Adapter {
+pub(crate) struct Adapter {
     pub language: &'static str,
     /// Its name in `adapters`.
     pub folder: &'static str,
@@ -39,13 +39,13 @@ pub struct Adapter {
 }
 
 /// A guest that is written to the folder of an adapter.
-pub struct Library {
+pub(crate) struct Library {
     pub file: &'static str,
     pub packed: fn() -> anyhow::Result<Packed>,
 }
 
 impl Adapter {
-    pub fn run(
+    pub(crate) fn run(
         &self,
         tools: &Tools,
         work: &Work,
@@ -82,14 +82,14 @@ impl Adapter {
     }
 }
 
-pub fn read_report<T: DeserializeOwned>(work: &Work, name: &str) -> anyhow::Result<T> {
+pub(crate) fn read_report<T: DeserializeOwned>(work: &Work, name: &str) -> anyhow::Result<T> {
     let path = work.folder.join(name);
     let shown = || path.display().to_string();
     serde_json::from_slice(&fs::read(&path).with_context(shown)?).with_context(shown)
 }
 
 /// The files that the adapter has chosen, without the private ones.
-pub fn files(work: &Work, private: &Private, job: &Job) -> anyhow::Result<Files> {
+pub(crate) fn files(work: &Work, private: &Private, job: &Job) -> anyhow::Result<Files> {
     let chosen = folder::read(&work.folder.join("files"), job, |_| true)?;
     let (mut generated, mut files): (Files, Files) = chosen
         .into_iter()

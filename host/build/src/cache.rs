@@ -21,14 +21,14 @@ const UNUSED_BUILD_AGE_MAX: Duration = Duration::from_secs(30 * 86_400);
 const LOCK: &str = ".lock";
 
 /// Only one build at a time has the folder of a project.
-pub struct Work {
+pub(crate) struct Work {
     pub project: PathBuf,
     pub folder: PathBuf,
     _lock: File,
 }
 
 impl Work {
-    pub fn open(project: &Path, job: &Job) -> anyhow::Result<Work> {
+    pub(crate) fn open(project: &Path, job: &Job) -> anyhow::Result<Work> {
         let project = real(project)?;
         let name = hex(&Sha256::digest(project.as_os_str().as_encoded_bytes())[..8]);
         let folder = job.cache()?.join("work").join(name);
@@ -42,7 +42,7 @@ impl Work {
 }
 
 /// Creates a folder of the cache, and waits until no other build has it.
-pub fn lock(folder: &Path, job: &Job) -> anyhow::Result<File> {
+pub(crate) fn lock(folder: &Path, job: &Job) -> anyhow::Result<File> {
     if let Some(parent) = folder.parent().filter(|_| !folder.exists()) {
         remove_unused(parent);
     }
@@ -69,6 +69,6 @@ fn remove_unused(parent: &Path) {
     }
 }
 
-pub fn hex(bytes: &[u8]) -> String {
+pub(crate) fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }

@@ -5,22 +5,22 @@
 mod archive;
 mod context;
 mod copy;
-pub mod go;
+pub(crate) mod go;
 mod instructions;
 mod left_out;
 mod node_tools;
 mod pip_config;
 mod programs;
-pub mod ruby;
+pub(crate) mod ruby;
 mod run;
 mod stage;
-pub mod step_variables;
+pub(crate) mod step_variables;
 #[cfg(test)]
 mod tasks_tests;
 #[cfg(test)]
 mod tests;
 mod tool_settings;
-pub mod tools;
+pub(crate) mod tools;
 mod users;
 
 use std::collections::BTreeMap;
@@ -32,19 +32,19 @@ use parse_dockerfile::{Dockerfile, Flag};
 use crate::findings::Findings;
 use crate::options::Options;
 use crate::programs::tree::Entry;
-pub use context::Context;
-pub use copy::matches;
-pub use stage::{Base, Health, PYTHON_VERSION, Stage};
+pub(crate) use context::Context;
+pub(crate) use copy::matches;
+pub(crate) use stage::{Base, Health, PYTHON_VERSION, Stage};
 use tools::{Install, Runner};
 
-pub const KEYS: Table = Table::new("dockerfile", include_str!("dockerfile/dockerfile.keys"));
+pub(crate) const KEYS: Table = Table::new("dockerfile", include_str!("dockerfile/dockerfile.keys"));
 
 /// The maximum number of stages that depend on each other.
 const STAGE_DEPTH_MAX: usize = 32;
 
 /// What a Dockerfile asks for.
 #[derive(Default)]
-pub struct Recipe {
+pub(crate) struct Recipe {
     /// The stage that becomes the image.
     pub stage: Stage,
     /// The dependencies, from all stages that it needs.
@@ -63,7 +63,7 @@ pub struct Recipe {
 }
 
 /// A Dockerfile with what it can read.
-pub struct Source {
+pub(crate) struct Source {
     /// For messages.
     pub name: String,
     pub text: String,
@@ -86,7 +86,7 @@ struct Evaluator<'a, 'r> {
 }
 
 impl Source {
-    pub fn evaluate(&self, options: &Options, runner: Option<&mut dyn Runner>) -> Recipe {
+    pub(crate) fn evaluate(&self, options: &Options, runner: Option<&mut dyn Runner>) -> Recipe {
         let file = match parse_dockerfile::parse(&self.text) {
             Ok(file) => file,
             Err(error) => {

@@ -9,18 +9,18 @@ use anyhow::{Context, anyhow, bail};
 use minicloud_node_base::text_file;
 use regex::Regex;
 
-pub const FILE: &str = ".dockerignore";
+pub(crate) const FILE: &str = ".dockerignore";
 /// Docker prefers this file if it builds the `Dockerfile`.
 const FILE_OF_DOCKERFILE: &str = "Dockerfile.dockerignore";
 
 /// The lists of one folder. A path is ignored if one of them says so.
 #[derive(Clone, Default)]
-pub struct Dockerignore {
+pub(crate) struct Dockerignore {
     lists: Vec<Vec<Rule>>,
 }
 
 #[derive(Clone)]
-pub struct Rule {
+pub(crate) struct Rule {
     /// Without `!`, `.`, `..` and outer slashes.
     pub pattern: String,
     pub is_exception: bool,
@@ -28,7 +28,7 @@ pub struct Rule {
 }
 
 impl Dockerignore {
-    pub fn read(folder: &Path) -> anyhow::Result<Dockerignore> {
+    pub(crate) fn read(folder: &Path) -> anyhow::Result<Dockerignore> {
         let mut all = Dockerignore::default();
         for name in [FILE, FILE_OF_DOCKERFILE] {
             all.add(&folder.join(name))?;
@@ -37,7 +37,7 @@ impl Dockerignore {
     }
 
     /// Adds the list in a file, if that exists.
-    pub fn add(&mut self, path: &Path) -> anyhow::Result<()> {
+    pub(crate) fn add(&mut self, path: &Path) -> anyhow::Result<()> {
         let text = match text_file::read(path) {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
             other => other.with_context(|| path.display().to_string())?,
@@ -52,7 +52,7 @@ impl Dockerignore {
         Ok(())
     }
 
-    pub fn ignores(&self, path: &Path) -> bool {
+    pub(crate) fn ignores(&self, path: &Path) -> bool {
         self.lists.iter().any(|rules| {
             let last = rules.iter().rfind(|rule| rule.depth(path).is_some());
             last.is_some_and(|rule| !rule.is_exception)
@@ -60,21 +60,21 @@ impl Dockerignore {
     }
 
     /// Whether a folder can have a file that is not ignored.
-    pub fn enters(&self, folder: &Path) -> bool {
+    pub(crate) fn enters(&self, folder: &Path) -> bool {
         !self.ignores(folder) || self.exceptions().any(|rule| rule.may_match_inside(folder))
     }
 
     /// Whether an exception has exactly this path, without wildcards.
-    pub fn asks_for(&self, path: &Path) -> bool {
+    pub(crate) fn asks_for(&self, path: &Path) -> bool {
         let mut patterns = self.exceptions().map(|rule| Path::new(&rule.pattern));
         patterns.any(|pattern| pattern == path)
     }
 
-    pub fn exceptions(&self) -> impl Iterator<Item = &Rule> {
+    pub(crate) fn exceptions(&self) -> impl Iterator<Item = &Rule> {
         self.lists.iter().flatten().filter(|rule| rule.is_exception)
     }
 
-    pub fn retain(&mut self, is_kept: impl Fn(&Rule) -> bool) {
+    pub(crate) fn retain(&mut self, is_kept: impl Fn(&Rule) -> bool) {
         for rules in &mut self.lists {
             rules.retain(&is_kept);
         }
@@ -83,7 +83,7 @@ impl Dockerignore {
 
 impl Rule {
     /// Returns `None` for a comment or an empty line.
-    pub fn parse(line: &str) -> anyhow::Result<Option<Rule>> {
+    pub(crate) fn parse(line: &str) -> anyhow::Result<Option<Rule>> {
         let text = line.trim();
         if line.starts_with('#') || text.is_empty() {
             return Ok(None);
@@ -106,7 +106,7 @@ impl Rule {
     }
 
     /// The number of names in the shortest beginning of `path` that matches, if there is one.
-    pub fn depth(&self, path: &Path) -> Option<usize> {
+    pub(crate) fn depth(&self, path: &Path) -> Option<usize> {
         let path = path.to_string_lossy();
         let ends = path.match_indices('/').map(|(end, _)| end);
         let mut beginnings = ends.chain([path.len()]).map(|end| &path[..end]);

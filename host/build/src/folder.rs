@@ -11,7 +11,7 @@ use minicloud_engine::limits::COMPONENT_BYTES_MAX;
 use crate::Job;
 
 /// The content of each file, by its path in the folder.
-pub type Files = BTreeMap<String, Vec<u8>>;
+pub(crate) type Files = BTreeMap<String, Vec<u8>>;
 
 struct Reader<'a, F> {
     job: &'a Job,
@@ -25,7 +25,11 @@ struct Reader<'a, F> {
 /// Reads the regular files whose paths in the folder are wanted, together with those of their parents.
 ///
 /// A link is followed if its target is in the folder and wanted too.
-pub fn read(folder: &Path, job: &Job, is_wanted: impl Fn(&Path) -> bool) -> anyhow::Result<Files> {
+pub(crate) fn read(
+    folder: &Path,
+    job: &Job,
+    is_wanted: impl Fn(&Path) -> bool,
+) -> anyhow::Result<Files> {
     let top = folder
         .canonicalize()
         .with_context(|| folder.display().to_string())?;
@@ -41,7 +45,7 @@ pub fn read(folder: &Path, job: &Job, is_wanted: impl Fn(&Path) -> bool) -> anyh
     Ok(reader.files)
 }
 
-pub fn append(mut component: Vec<u8>, files: &Files) -> anyhow::Result<Vec<u8>> {
+pub(crate) fn append(mut component: Vec<u8>, files: &Files) -> anyhow::Result<Vec<u8>> {
     append_files(&mut component, files).map_err(|reason| anyhow!("invalid image: {reason}"))?;
     Ok(component)
 }

@@ -8,14 +8,14 @@ use ignore::WalkBuilder;
 
 /// Which ignore files apply.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Rules {
+pub(crate) enum Rules {
     All,
     /// Only those in the folder and below it.
     Own,
 }
 
 /// The files below a folder that Git tracks, by their paths in it. Without Git or a repository, there are none.
-pub fn tracked(folder: &Path) -> BTreeSet<String> {
+pub(crate) fn tracked(folder: &Path) -> BTreeSet<String> {
     let mut git = Command::new("git");
     git.args(["-c", "core.fsmonitor=false", "ls-files", "-z"]);
     let listed = git.current_dir(folder).stdin(Stdio::null()).output();
@@ -26,7 +26,7 @@ pub fn tracked(folder: &Path) -> BTreeSet<String> {
 }
 
 /// What Git does not ignore below a folder, by its paths in that folder.
-pub fn not_ignored(folder: &Path, rules: Rules) -> anyhow::Result<BTreeSet<String>> {
+pub(crate) fn not_ignored(folder: &Path, rules: Rules) -> anyhow::Result<BTreeSet<String>> {
     let mut walk = WalkBuilder::new(folder);
     walk.hidden(false).ignore(false).require_git(false);
     walk.parents(rules == Rules::All)

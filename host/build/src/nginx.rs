@@ -4,16 +4,17 @@
 //! `static`. `proxy` only gives advice. `nginx.keys` lists the directives that may occur.
 mod files;
 mod location;
-pub mod proxy;
+pub(crate) mod proxy;
+#[expect(unreachable_pub, reason = "the file belongs to a guest")]
 #[path = "../../../guests/static/src/rules/format.rs"]
-pub mod rules;
-pub mod site;
+pub(crate) mod rules;
+pub(crate) mod site;
 mod syntax;
 #[cfg(test)]
 mod tests;
 
 use minicloud_keys::Table;
 
-pub use files::{Configuration, add_files_of_image, is_configured_alike};
+pub(crate) use files::{Configuration, add_files_of_image, is_configured_alike};
 
-pub const KEYS: Table = Table::new("nginx", include_str!("nginx/nginx.keys"));
+pub(crate) const KEYS: Table = Table::new("nginx", include_str!("nginx/nginx.keys"));

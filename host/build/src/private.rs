@@ -26,7 +26,7 @@ const WARNINGS_MAX: usize = 10;
 static OF_COMMAND: Mutex<Vec<Known>> = Mutex::new(Vec::new());
 
 /// What is private for the build of one folder.
-pub struct Private {
+pub(crate) struct Private {
     /// The real path of the folder.
     pub project: PathBuf,
     pub dockerignore: Dockerignore,
@@ -57,7 +57,7 @@ pub fn keep_out(paths: Vec<PrivatePath>, project_files: Vec<PathBuf>) {
 
 impl Private {
     /// `project` is a real path.
-    pub fn of(project: &Path) -> anyhow::Result<Private> {
+    pub(crate) fn of(project: &Path) -> anyhow::Result<Private> {
         let mut named = OF_COMMAND.lock().clone();
         let around = compose_files::private_paths(project)?;
         named.extend(around.into_iter().map(Known::from));
@@ -88,7 +88,7 @@ impl Private {
     }
 
     /// Removes the private files, with a warning. Their paths are relative to `origin`, which is a real path.
-    pub fn remove(&self, files: &mut Files, origin: &Path, job: &Job) {
+    pub(crate) fn remove(&self, files: &mut Files, origin: &Path, job: &Job) {
         let mut warnings = Vec::new();
         files.retain(|name, content| {
             let reason = self.reason(&origin.join(name), content);
@@ -108,7 +108,7 @@ impl Private {
     }
 
     /// Fails if a file that has become a part of the code is private.
-    pub fn check_imported(&self, path: &Path) -> anyhow::Result<()> {
+    pub(crate) fn check_imported(&self, path: &Path) -> anyhow::Result<()> {
         let Ok(content) = fs::read(path) else {
             return Ok(());
         };
@@ -124,7 +124,7 @@ impl Private {
     }
 
     /// A folder of Python code that a service mounts for development is no data.
-    pub fn without_source_folders(mut self) -> Private {
+    pub(crate) fn without_source_folders(mut self) -> Private {
         let has_code = |folder: &Path| {
             let mut entries = fs::read_dir(folder).into_iter().flatten().flatten();
             entries.any(|entry| entry.path().extension().is_some_and(|it| it == "py"))
@@ -135,17 +135,17 @@ impl Private {
     }
 
     /// Whether the project names this path, or a folder above it, as a secret or as data.
-    pub fn is_named(&self, path: &Path) -> bool {
+    pub(crate) fn is_named(&self, path: &Path) -> bool {
         self.named(path).is_some()
     }
 
     /// Whether the project says that this path is private, so that no line of `.dockerignore` includes it.
-    pub fn is_certain(&self, path: &Path) -> bool {
+    pub(crate) fn is_certain(&self, path: &Path) -> bool {
         self.named(path).is_some_and(|known| known.is_certain)
     }
 
     /// Whether a file is a private key that the project does not name as a secret.
-    pub fn is_unnamed_key(&self, path: &Path) -> bool {
+    pub(crate) fn is_unnamed_key(&self, path: &Path) -> bool {
         let is_small = |found: fs::Metadata| found.is_file() && found.len() <= text_file::BYTES_MAX;
         fs::symlink_metadata(path).is_ok_and(is_small)
             && !self.is_named(path)
@@ -153,16 +153,16 @@ impl Private {
     }
 
     /// The path as `.dockerignore` and messages have it.
-    pub fn relative<'a>(&self, path: &'a Path) -> &'a Path {
+    pub(crate) fn relative<'a>(&self, path: &'a Path) -> &'a Path {
         path.strip_prefix(&self.project).unwrap_or(path)
     }
 
-    pub fn is_asked_for(&self, path: &Path) -> bool {
+    pub(crate) fn is_asked_for(&self, path: &Path) -> bool {
         self.dockerignore.asks_for(self.relative(path))
     }
 
     /// Says why a file is left out, if it is.
-    pub fn reason(&self, path: &Path, content: &[u8]) -> Option<String> {
+    pub(crate) fn reason(&self, path: &Path, content: &[u8]) -> Option<String> {
         let shown = self.relative(path).display();
         let is_original = |known: &&Known| {
             let is_distinct = content.len() >= DISTINCT_CONTENT_BYTES_MIN;

@@ -2,13 +2,13 @@
 //!
 //! `tree` has the files, `sandbox` lets the shell work on them, and `rehearsal` tries the command of a service.
 //! `procfile` has the commands of a project without a Dockerfile.
-pub mod procfile;
-pub mod rehearsal;
-pub mod sandbox;
+pub(crate) mod procfile;
+pub(crate) mod rehearsal;
+pub(crate) mod sandbox;
 mod servers;
-pub mod size;
-pub mod start;
-pub mod tree;
+pub(crate) mod size;
+pub(crate) mod start;
+pub(crate) mod tree;
 
 use anyhow::anyhow;
 use minicloud_core::image_sections::{MODES_FILE, SHELL_FILE, append_reuse, append_root};
@@ -17,7 +17,7 @@ use minicloud_shell::Process;
 use crate::folder::Files;
 
 /// `files` are below the root, and include what the adapter has generated.
-pub fn image(
+pub(crate) fn image(
     mut interpreter: Vec<u8>,
     mut files: Files,
     process: &Process,

@@ -186,7 +186,7 @@ fn of_folder(folder: &Path, options: &Options) -> anyhow::Result<Plan> {
 }
 
 impl Project {
-    pub fn has(&self, file: &str) -> bool {
+    pub(crate) fn has(&self, file: &str) -> bool {
         self.folder.join(file).is_file()
     }
 }

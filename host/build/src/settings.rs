@@ -7,20 +7,20 @@ use minicloud_client::image::ImageDefaults;
 use minicloud_node_base::text_file;
 use serde::Deserialize;
 
-pub const SETTINGS_FILE: &str = "minicloud.toml";
+pub(crate) const SETTINGS_FILE: &str = "minicloud.toml";
 /// The environment variable that names a temporary directory with the definitions of interfaces.
-pub const WIT_VARIABLE: &str = "MINICLOUD_WIT";
+pub(crate) const WIT_VARIABLE: &str = "MINICLOUD_WIT";
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Settings {
+pub(crate) struct Settings {
     pub build: Option<BuildCommand>,
     pub image: Option<ImageDefaults>,
 }
 
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct BuildCommand {
+pub(crate) struct BuildCommand {
     /// A shell command, which runs in the directory of the file.
     pub command: String,
     /// Path of the file that the command creates, relative to the directory.
@@ -29,7 +29,7 @@ pub struct BuildCommand {
 
 impl Settings {
     /// Reads the file. Returns `None` if the directory has none.
-    pub fn read(folder: &Path) -> anyhow::Result<Option<Settings>> {
+    pub(crate) fn read(folder: &Path) -> anyhow::Result<Option<Settings>> {
         let path = folder.join(SETTINGS_FILE);
         let text = match text_file::read(&path) {
             Ok(text) => text,

@@ -3,7 +3,7 @@
 //!
 //! A backup is a tar archive, compressed with gzip and encrypted in the format of age. With the
 //! passphrase, a user can open it without minicloud.
-pub mod bucket;
+pub(crate) mod bucket;
 mod passphrase;
 mod place;
 mod s3;
@@ -15,14 +15,14 @@ use flate2::bufread::GzDecoder;
 use minicloud_backup::archive::{self, Source, age};
 use minicloud_client::types::{BackupSummary, BackupVolume};
 
-pub use passphrase::PassphraseArgs;
-pub use place::{Output, Place};
+pub(crate) use passphrase::PassphraseArgs;
+pub(crate) use place::{Output, Place};
 
 /// The first bytes of a file that is compressed with gzip.
-pub const GZIP_START: [u8; 2] = [0x1f, 0x8b];
+pub(crate) const GZIP_START: [u8; 2] = [0x1f, 0x8b];
 
 /// Opens a backup, and decrypts it while it is read.
-pub fn open(place: &Place, passphrase: &PassphraseArgs) -> anyhow::Result<Source> {
+pub(crate) fn open(place: &Place, passphrase: &PassphraseArgs) -> anyhow::Result<Source> {
     let file = place.open()?;
     let passphrases = passphrase.get()?;
     decrypt(file, &passphrases).with_context(|| format!("cannot read the backup {place}"))
@@ -39,7 +39,7 @@ fn decrypt(file: impl Read + 'static, passphrases: &[impl AsRef<str>]) -> io::Re
 
 /// Returns warnings about volumes and images that a backup does not contain. `is_missing` selects
 /// the volumes. `advice` ends the warning about them.
-pub fn missing(
+pub(crate) fn missing(
     summary: &BackupSummary,
     is_missing: impl Fn(&BackupVolume) -> bool,
     advice: &str,

@@ -59,7 +59,7 @@ use compose::Compose;
 use events::Events;
 use file::{Config, Secret};
 use images::Image;
-pub use login::REGISTRY_HINT;
+pub(crate) use login::REGISTRY_HINT;
 use network::Network;
 use node::Node;
 use proxy::Proxy;
@@ -89,7 +89,7 @@ First steps:
 Run 'minicloud COMMAND --help' for more information on a command.";
 
 /// The groups in which `minicloud help` and the reference list the commands.
-pub const GROUPS: &[(&str, &[&str])] = &[
+pub(crate) const GROUPS: &[(&str, &[&str])] = &[
     (
         "Cluster",
         &[
@@ -149,7 +149,7 @@ const NAME_WIDTH: usize = 15;
 const NAMES_WIDTH: usize = 78 - NAME_WIDTH;
 
 /// The command tree, with the top-level commands in groups.
-pub fn tree() -> clap::Command {
+pub(crate) fn tree() -> clap::Command {
     let command = Cli::command();
     let mut template = String::from("{about-with-newline}\n{usage-heading} {usage}\n");
 
@@ -197,7 +197,7 @@ fn listed(command: Option<&clap::Command>, name: &str) -> String {
     args_override_self = true,
     after_help = FIRST_STEPS
 )]
-pub struct Cli {
+pub(crate) struct Cli {
     /// Data directory of the node to use or to create [env: MINICLOUD_DATA_DIR]
     #[arg(long, global = true, value_name = "DIR", display_order = 900)]
     data_dir: Option<PathBuf>,
@@ -335,7 +335,7 @@ enum Command {
 }
 
 impl Cli {
-    pub fn run(self) -> anyhow::Result<()> {
+    pub(crate) fn run(self) -> anyhow::Result<()> {
         if let Some(name) = self.chosen_context()? {
             remote::choose(&name)?;
         }

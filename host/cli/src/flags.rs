@@ -2,14 +2,14 @@
 //!
 //! A flag of only one command is defined in that command. The flags that choose the output are in
 //! `format`.
-pub mod acme;
-pub mod address;
-pub mod automation;
-pub mod egress;
-pub mod https;
-pub mod monitoring;
-pub mod names;
-pub mod parse;
-pub mod service;
-pub mod settings;
-pub mod task;
+pub(crate) mod acme;
+pub(crate) mod address;
+pub(crate) mod automation;
+pub(crate) mod egress;
+pub(crate) mod https;
+pub(crate) mod monitoring;
+pub(crate) mod names;
+pub(crate) mod parse;
+pub(crate) mod service;
+pub(crate) mod settings;
+pub(crate) mod task;

@@ -2,10 +2,10 @@
 //!
 //! `list`, `inspect` and `tasks` are the three kinds of output, each with its flags. `choice` is the
 //! value of `--format`. `render` makes text for people, and `template` runs templates on `fields`.
-pub mod choice;
-pub mod fields;
-pub mod inspect;
-pub mod list;
-pub mod render;
-pub mod tasks;
-pub mod template;
+pub(crate) mod choice;
+pub(crate) mod fields;
+pub(crate) mod inspect;
+pub(crate) mod list;
+pub(crate) mod render;
+pub(crate) mod tasks;
+pub(crate) mod template;

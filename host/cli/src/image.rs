@@ -1,5 +1,5 @@
 //! Gets an image onto the node: from a file, from source code or from a registry.
-pub mod argument;
-pub mod build;
-pub mod data_paths;
-pub mod transfer;
+pub(crate) mod argument;
+pub(crate) mod build;
+pub(crate) mod data_paths;
+pub(crate) mod transfer;

@@ -21,12 +21,12 @@ use crate::rollout::progress::wait_for_removal;
 use crate::terminal::exit::Exit;
 use crate::terminal::interrupt::Signals;
 use crate::terminal::output::{Closed, Escaping, say, warn};
-pub use console::Input;
+pub(crate) use console::Input;
 use foreground::Patience;
 use outcome::NOT_RUN;
 
 /// Label of the services of such tasks.
-pub const LABEL: &str = "minicloud.run";
+pub(crate) const LABEL: &str = "minicloud.run";
 /// Maximum length of the image name in the name of the service, in characters.
 const IMAGE_CHARS_MAX: usize = 40;
 
@@ -34,11 +34,11 @@ const IMAGE_CHARS_MAX: usize = 40;
 const ANSWER_WAIT_AFTER_SIGNAL: Duration = Duration::from_secs(2);
 
 /// Length of the random suffix in the name of the service, in characters.
-pub const SUFFIX_CHARS: usize = 6;
+pub(crate) const SUFFIX_CHARS: usize = 6;
 const SUFFIX_ALPHABET: &[u8; 36] = b"0123456789abcdefghijklmnopqrstuvwxyz";
 
 #[derive(Clone, Copy)]
-pub struct OneOff {
+pub(crate) struct OneOff {
     pub input: Input,
     pub escaping: Escaping,
     pub afterwards: Afterwards,
@@ -46,7 +46,7 @@ pub struct OneOff {
 
 /// What happens to the service.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Afterwards {
+pub(crate) enum Afterwards {
     Keep,
     Remove,
     /// Also removes the volumes that are named after the service. Only for a name from [`generated_name`].
@@ -57,7 +57,7 @@ pub enum Afterwards {
 
 impl OneOff {
     /// The exit code of the task is returned as an error.
-    pub async fn run(
+    pub(crate) async fn run(
         self,
         client: &Client,
         service: CreateService,
@@ -124,10 +124,7 @@ impl OneOff {
 
 /// The node names the volume for a `VOLUME` after its service.
 async fn remove_volumes(client: &Client, service: &str) {
-    let mut request = RemoveVolume {
-        purge: true,
-        ..RemoveVolume::default()
-    };
+    let request = RemoveVolume { purge: true };
 
     let prefix = format!("{service}-");
     let mut volumes = client.volumes().await.unwrap_or_default();
@@ -146,7 +143,7 @@ async fn remove_volumes(client: &Client, service: &str) {
 }
 
 /// Gives an error of this command an exit code that differs from the usual ones of tasks.
-pub fn with_exit_code(error: anyhow::Error) -> anyhow::Error {
+pub(crate) fn with_exit_code(error: anyhow::Error) -> anyhow::Error {
     if error.is::<Exit>() || error.is::<Closed>() {
         error
     } else {
@@ -156,7 +153,7 @@ pub fn with_exit_code(error: anyhow::Error) -> anyhow::Error {
 
 /// A name for the service, such as `hello-x7k2p9`. It has a random suffix, because the same image
 /// may run several times.
-pub fn generated_name(image: &str) -> String {
+pub(crate) fn generated_name(image: &str) -> String {
     let file = image.rsplit('/').next().unwrap_or(image);
     let stem = file
         .split(['.', ':', '@'])

@@ -2,10 +2,10 @@
 //!
 //! A command has one target for its whole run, so the choice is made once, for the process.
 mod connection;
-pub mod context;
-pub mod login;
-pub mod public_address;
-pub mod ssh;
+pub(crate) mod context;
+pub(crate) mod login;
+pub(crate) mod public_address;
+pub(crate) mod ssh;
 
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -26,7 +26,7 @@ const REACH_ATTEMPTS: usize = 2;
 
 static CHOSEN: OnceLock<Remote> = OnceLock::new();
 
-pub struct Remote {
+pub(crate) struct Remote {
     pub name: String,
     pub client: Client,
     connection: Connection,
@@ -34,7 +34,11 @@ pub struct Remote {
 
 impl Remote {
     /// Whether the user of this context reaches that manager at one of the addresses.
-    pub async fn reaches(&self, manager: NodeId, addresses: &[String]) -> anyhow::Result<bool> {
+    pub(crate) async fn reaches(
+        &self,
+        manager: NodeId,
+        addresses: &[String],
+    ) -> anyhow::Result<bool> {
         let Some((first, others)) = addresses.split_first() else {
             return Ok(false);
         };
@@ -60,7 +64,7 @@ impl Remote {
     }
 
     /// Adds the public addresses of a manager to the context. Managers before 0.5 do not report them.
-    pub fn remember(&self, addresses: &[String]) {
+    pub(crate) fn remember(&self, addresses: &[String]) {
         let mut all = self.connection.context().public_addresses;
         all.retain(|known| !addresses.contains(known));
         all.splice(..0, addresses.iter().cloned());
@@ -69,7 +73,7 @@ impl Remote {
 }
 
 /// Makes the context the target of this command. It does not connect yet.
-pub fn choose(name: &str) -> anyhow::Result<()> {
+pub(crate) fn choose(name: &str) -> anyhow::Result<()> {
     let contexts = Contexts::of_user()?;
     let connection = Connection::new(contexts.load(name)?, Some(name))?;
     let remote = Remote {
@@ -81,12 +85,12 @@ pub fn choose(name: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
-pub fn chosen() -> Option<&'static Remote> {
+pub(crate) fn chosen() -> Option<&'static Remote> {
     CHOSEN.get()
 }
 
 /// Tells the manager that this command has ended. It would otherwise wait for a timeout.
-pub fn close() {
+pub(crate) fn close() {
     if let Some(remote) = chosen() {
         remote.connection.close();
     }
@@ -94,7 +98,7 @@ pub fn close() {
 
 /// Replaces the error of a broken connection, whose advice is for a local node. A manager also breaks a
 /// connection when the user has lost its access.
-pub fn explain(error: anyhow::Error) -> anyhow::Error {
+pub(crate) fn explain(error: anyhow::Error) -> anyhow::Error {
     let is_broken = |cause: &(dyn std::error::Error + 'static)| {
         matches!(cause.downcast_ref(), Some(ClientError::Io(_)))
     };

@@ -1,3 +1,3 @@
 //! Follows a change of a service until its tasks run and its ports and routes answer.
-pub mod ports;
-pub mod progress;
+pub(crate) mod ports;
+pub(crate) mod progress;

@@ -2,7 +2,7 @@
 use std::pin::{Pin, pin};
 
 /// Runs an asynchronous call, such as a request to the node, and waits for its result.
-pub fn block_on<T, E: Into<anyhow::Error>>(
+pub(crate) fn block_on<T, E: Into<anyhow::Error>>(
     future: impl Future<Output = Result<T, E>>,
 ) -> anyhow::Result<T> {
     let runtime = tokio::runtime::Builder::new_current_thread()

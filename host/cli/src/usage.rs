@@ -15,7 +15,7 @@ use crate::terminal::output;
 const USAGE_ERROR: u8 = 2;
 
 /// What to print when there is no command to run.
-pub enum Message {
+pub(crate) enum Message {
     /// The user asked for help or for the version.
     Help(String),
     /// The command line is invalid.
@@ -23,7 +23,7 @@ pub enum Message {
 }
 
 impl Message {
-    pub fn print(self) -> ExitCode {
+    pub(crate) fn print(self) -> ExitCode {
         match self {
             Message::Help(text) => {
                 let _ = output::raw(format!("{}\n", text.trim_end()).as_bytes());
@@ -38,7 +38,7 @@ impl Message {
 }
 
 /// Parses the command line.
-pub fn parse(words: &[OsString]) -> Result<Cli, Message> {
+pub(crate) fn parse(words: &[OsString]) -> Result<Cli, Message> {
     with_boolean_values(tree())
         .try_get_matches_from(words)
         .and_then(|matches| Cli::from_arg_matches(&matches))

@@ -12,7 +12,7 @@ use crate::tree::{Entry, Kind, Map, Node};
 const ADDRESS_CHARS_MAX: usize = 64;
 
 /// Converts the services of the merged tree to their long form.
-pub fn canonical(root: &mut Node, budget: &Budget) -> Result<()> {
+pub(crate) fn canonical(root: &mut Node, budget: &Budget) -> Result<()> {
     let services = root.as_map_mut().and_then(|root| root.get_mut("services"));
     let Some(services) = services.and_then(Node::as_map_mut) else {
         return Ok(());
@@ -227,7 +227,7 @@ fn port(node: &Node, text: &str) -> Result<Vec<Node>> {
 }
 
 /// Reads `80` or `80-90`, and returns the first and last port.
-pub fn range(text: &str) -> Option<(u16, u16)> {
+pub(crate) fn range(text: &str) -> Option<(u16, u16)> {
     let number = |text: &str| {
         if text.bytes().all(|c| c.is_ascii_digit()) {
             text.parse::<u16>().ok().filter(|port| *port > 0)

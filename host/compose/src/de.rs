@@ -21,15 +21,15 @@ use crate::suggest::{hint, hint_or_list};
 use crate::tree::{Entry, Kind, Node, Scalar, quoted};
 pub use at::At;
 use at::{AT, AtAccess};
-pub use refused::{Refused, RefusedKey};
+pub(crate) use refused::{Refused, RefusedKey};
 use word::Word;
 
 /// Reads a value of type `T`. Keys that are obstacles are added to `refused`.
-pub fn read<T: DeserializeOwned>(node: &Node, refused: &Refused) -> Result<T> {
+pub(crate) fn read<T: DeserializeOwned>(node: &Node, refused: &Refused) -> Result<T> {
     T::deserialize(Reader { node, refused })
 }
 
-pub fn boolean(text: &str) -> Option<bool> {
+pub(crate) fn boolean(text: &str) -> Option<bool> {
     match text.to_ascii_lowercase().as_str() {
         "true" | "yes" | "on" | "y" | "1" => Some(true),
         "false" | "no" | "off" | "n" | "0" => Some(false),

@@ -29,7 +29,7 @@ pub fn parse(
 }
 
 /// Reads the clean text of one file.
-pub struct Reader<'a> {
+pub(crate) struct Reader<'a> {
     pub file: &'a str,
     pub lookup: &'a dyn Fn(&str) -> Option<String>,
     pub budget: &'a Budget,
@@ -38,7 +38,7 @@ pub struct Reader<'a> {
 impl Reader<'_> {
     /// Adds the variables of the file to `known`, whose values the file can use. Also returns the added
     /// ones in their order.
-    pub fn read(
+    pub(crate) fn read(
         &self,
         text: &str,
         known: &mut BTreeMap<String, String>,
@@ -85,7 +85,7 @@ impl Reader<'_> {
     }
 
     /// Like [`Reader::read`], for `format: raw`: quotes, `#` and `$` in values have no special meaning.
-    pub fn read_raw(&self, text: &str, known: &mut BTreeMap<String, String>) -> Result<()> {
+    pub(crate) fn read_raw(&self, text: &str, known: &mut BTreeMap<String, String>) -> Result<()> {
         let mut at = self.start();
         for (index, line) in text.lines().enumerate() {
             let line = line.trim_start();

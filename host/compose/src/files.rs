@@ -69,7 +69,7 @@ pub fn discover(files: &dyn Files, folder: &Path) -> Result<Discovery> {
 }
 
 /// Reads a file as clean text. `shown` is its name in messages.
-pub fn read(files: &dyn Files, path: &Path, shown: &str, budget: &Budget) -> Result<String> {
+pub(crate) fn read(files: &dyn Files, path: &Path, shown: &str, budget: &Budget) -> Result<String> {
     let failed = |reason: String| Error::new(format!("cannot read {shown}: {reason}"));
     let charge = |size| budget.charge(size).map_err(|error| failed(error.message));
 
@@ -83,7 +83,7 @@ pub fn read(files: &dyn Files, path: &Path, shown: &str, budget: &Budget) -> Res
 
 /// Removes `.` and `..` from `path` without looking at the disk, so symbolic links are not
 /// followed.
-pub fn normal(path: &Path) -> PathBuf {
+pub(crate) fn normal(path: &Path) -> PathBuf {
     let mut normal = PathBuf::new();
     for component in path.components() {
         match component {

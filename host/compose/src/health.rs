@@ -43,7 +43,7 @@ pub enum Probe {
 /// Translates a health check. Returns `None` if the file disables it, or has no test.
 ///
 /// `env` has the variables of the task, which a test for a shell can use.
-pub fn health(
+pub(crate) fn health(
     model: &At<HealthModel>,
     env: &BTreeMap<String, String>,
     skip: &[String],

@@ -9,7 +9,7 @@ use crate::place::{Error, Place, Result, Warning};
 use crate::tree::{Kind, Node};
 
 /// The values of variables.
-pub struct Variables<'a> {
+pub(crate) struct Variables<'a> {
     pub lookup: &'a dyn Fn(&str) -> Option<String>,
     pub unset: &'a mut Unset,
     pub budget: &'a Budget,
@@ -17,14 +17,14 @@ pub struct Variables<'a> {
 
 /// The variables that were used but are not set, with one warning for each.
 #[derive(Default)]
-pub struct Unset {
+pub(crate) struct Unset {
     names: HashSet<String>,
     pub warnings: Vec<Warning>,
 }
 
 impl Variables<'_> {
     /// Replaces the variables in every value of the tree. Keys stay as they are.
-    pub fn interpolate(&mut self, node: &mut Node) -> Result<()> {
+    pub(crate) fn interpolate(&mut self, node: &mut Node) -> Result<()> {
         match &mut node.kind {
             Kind::Scalar(scalar) if scalar.text.contains('$') => {
                 let text = self.substitute(&scalar.text, &node.at)?;
@@ -53,7 +53,7 @@ impl Variables<'_> {
     }
 
     /// Replaces the variables in one text.
-    pub fn substitute(&mut self, text: &str, at: &Place) -> Result<String> {
+    pub(crate) fn substitute(&mut self, text: &str, at: &Place) -> Result<String> {
         self.text(text, at, 0)
     }
 

@@ -27,14 +27,14 @@ const PREFIXES: [(&str, &str); 19] = [
 ];
 
 /// A key that the type `model` has no field for.
-pub struct Key {
+pub(crate) struct Key {
     /// As the file has it.
     pub written: &'static str,
     /// As the table has it.
     pub name: &'static str,
 }
 
-pub fn of(model: &str) -> impl Iterator<Item = Key> {
+pub(crate) fn of(model: &str) -> impl Iterator<Item = Key> {
     let prefix = PREFIXES.iter().find(|(known, _)| *known == model);
     KEYS.entries().filter_map(move |(name, verdict)| {
         let written = name.strip_prefix(prefix?.1)?;

@@ -15,39 +15,39 @@ const VALUES_MAX: usize = 500_000;
 const TEXT_BYTES_MAX: usize = 64 << 20;
 /// Largest number of services in a project. Networks, volumes, secrets and configs each have the same
 /// limit.
-pub const DECLARATIONS_MAX: usize = 20_000;
+pub(crate) const DECLARATIONS_MAX: usize = 20_000;
 /// How often `include` and `extends` may load a file.
-pub const LOADS_MAX: usize = 2_000;
+pub(crate) const LOADS_MAX: usize = 2_000;
 /// Largest number of files and YAML documents that override each other.
-pub const OVERRIDES_MAX: usize = 128;
+pub(crate) const OVERRIDES_MAX: usize = 128;
 /// Largest number of YAML documents in one file.
-pub const DOCUMENTS_MAX: usize = 64;
+pub(crate) const DOCUMENTS_MAX: usize = 64;
 /// How deep lists and mappings may be nested.
-pub const DEPTH_MAX: usize = 64;
+pub(crate) const DEPTH_MAX: usize = 64;
 /// How deep `include` and `extends` may be nested.
-pub const NESTING_MAX: usize = 32;
+pub(crate) const NESTING_MAX: usize = 32;
 /// How deep variables may be nested, as in `${A:-${B:-x}}`.
-pub const VARIABLE_DEPTH_MAX: usize = 16;
+pub(crate) const VARIABLE_DEPTH_MAX: usize = 16;
 /// Largest number of ports in one range.
-pub const PORT_RANGE_MAX: u16 = 1_024;
+pub(crate) const PORT_RANGE_MAX: u16 = 1_024;
 /// Largest length of the name of a project.
-pub const PROJECT_NAME_CHARS_MAX: usize = 255;
+pub(crate) const PROJECT_NAME_CHARS_MAX: usize = 255;
 /// Largest number of hosts and paths in the Traefik rules of a project.
-pub const TRAEFIK_SCOPES_MAX: usize = 5_000;
+pub(crate) const TRAEFIK_SCOPES_MAX: usize = 5_000;
 
 /// How much a project has read and copied so far.
 #[derive(Debug, Default)]
-pub struct Budget(Cell<Size>);
+pub(crate) struct Budget(Cell<Size>);
 
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Size {
+pub(crate) struct Size {
     pub values: usize,
     pub bytes: usize,
 }
 
 impl Budget {
     /// The error has no position.
-    pub fn charge(&self, size: Size) -> Result<()> {
+    pub(crate) fn charge(&self, size: Size) -> Result<()> {
         let used = self.0.get().plus(size);
         self.0.set(used);
 
@@ -63,24 +63,24 @@ impl Budget {
         )))
     }
 
-    pub fn charge_at(&self, size: Size, at: &Place) -> Result<()> {
+    pub(crate) fn charge_at(&self, size: Size, at: &Place) -> Result<()> {
         self.charge(size).map_err(|error| error.or_at(at))
     }
 }
 
 impl Size {
     /// One value with this many bytes.
-    pub fn value(bytes: usize) -> Size {
+    pub(crate) fn value(bytes: usize) -> Size {
         Size { values: 1, bytes }
     }
 
     /// Text that is no value of its own.
-    pub fn text(bytes: usize) -> Size {
+    pub(crate) fn text(bytes: usize) -> Size {
         Size { values: 0, bytes }
     }
 
     /// The size of a whole tree. The model copies the name of the file for each value, so it counts too.
-    pub fn of(node: &Node) -> Size {
+    pub(crate) fn of(node: &Node) -> Size {
         let own = Size::value(node.at.file.len());
         match &node.kind {
             Kind::Scalar(scalar) => own.plus(Size::text(scalar.text.len())),

@@ -80,7 +80,7 @@ const RULES: &[(&[&str], Rule)] = &[
 ///
 /// The tags `!reset` and `!override` of `over` stay in the result. One tag can therefore apply to an
 /// included file, an extended service and an earlier file.
-pub fn merge(mut base: Node, over: Node, path: &mut Vec<String>) -> Result<Node> {
+pub(crate) fn merge(mut base: Node, over: Node, path: &mut Vec<String>) -> Result<Node> {
     remove_reset(&mut base);
     merge_values(base, over, path)
 }
@@ -166,7 +166,7 @@ fn merge_maps(mut base: Map, over: Map, path: &mut Vec<String>) -> Result<Map> {
 }
 
 /// Removes the values with the tag `!reset`, and the tags of all others.
-pub fn remove_reset(node: &mut Node) {
+pub(crate) fn remove_reset(node: &mut Node) {
     node.mark = Mark::None;
     match &mut node.kind {
         Kind::Scalar(_) => {}

@@ -18,7 +18,7 @@ use input::Lenient;
 const CORE_TAGS: &str = "tag:yaml.org,2002:";
 
 /// Parses the YAML documents of a file that are not empty. A file without any gives one null value.
-pub fn documents(file: &str, text: &str, budget: &Budget) -> Result<Vec<Node>> {
+pub(crate) fn documents(file: &str, text: &str, budget: &Budget) -> Result<Vec<Node>> {
     let file: Arc<str> = file.into();
     let start = Place {
         file: Arc::clone(&file),
@@ -59,7 +59,7 @@ pub fn documents(file: &str, text: &str, budget: &Budget) -> Result<Vec<Node>> {
 
 /// Parses the first document of a file.
 #[cfg(test)]
-pub fn parse(file: &str, text: &str) -> Result<Node> {
+pub(crate) fn parse(file: &str, text: &str) -> Result<Node> {
     Ok(documents(file, text, &Budget::default())?.remove(0))
 }
 

@@ -9,7 +9,12 @@ use crate::place::{Error, Place, Result};
 use crate::tree::{Entry, Kind, Map, Node};
 
 /// Makes the paths of one file absolute. `folder` is absolute, and `home` replaces `~`.
-pub fn resolve(root: &mut Node, folder: &Path, home: Option<&Path>, budget: &Budget) -> Result<()> {
+pub(crate) fn resolve(
+    root: &mut Node,
+    folder: &Path,
+    home: Option<&Path>,
+    budget: &Budget,
+) -> Result<()> {
     let base = Base {
         folder,
         home,
@@ -31,7 +36,7 @@ pub fn resolve(root: &mut Node, folder: &Path, home: Option<&Path>, budget: &Bud
 /// Sets `folder` as the context of the builds that have none.
 ///
 /// All files of the project must be merged, or the default would override an earlier context.
-pub fn set_build_contexts(root: &mut Node, folder: &Path, budget: &Budget) -> Result<()> {
+pub(crate) fn set_build_contexts(root: &mut Node, folder: &Path, budget: &Budget) -> Result<()> {
     let mut builds = 0_usize;
     root.visit(&["services", "*", "build"], &mut |_| builds += 1);
     let bytes = builds.saturating_mul(folder.as_os_str().len());
@@ -160,11 +165,11 @@ fn one_or_more<'a>(map: &'a mut Map, key: &str) -> &'a mut [Node] {
 }
 
 /// Whether the source of a volume in its short form is a path instead of a name.
-pub fn is_path(source: &str) -> bool {
+pub(crate) fn is_path(source: &str) -> bool {
     source.starts_with(['.', '/', '~'])
 }
 
 /// Whether `path` is a URL or the address of a Git repository.
-pub fn is_remote(path: &str) -> bool {
+pub(crate) fn is_remote(path: &str) -> bool {
     path.contains("://") || path.starts_with("git@") || path.starts_with("github.com/")
 }

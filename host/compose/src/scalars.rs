@@ -11,7 +11,7 @@ const MAPS: [&[&str]; 4] = [
     &["services", "*", "deploy", "labels", "*"],
 ];
 
-pub fn respell(document: &mut Node) {
+pub(crate) fn respell(document: &mut Node) {
     for path in MAPS {
         document.visit(path, &mut |node| {
             if let Kind::Scalar(scalar) = &mut node.kind
@@ -25,7 +25,7 @@ pub fn respell(document: &mut Node) {
 }
 
 /// Whether this text needs quotes to stay as it is.
-pub fn would_change(text: &str) -> bool {
+pub(crate) fn would_change(text: &str) -> bool {
     respelled(text).is_some_and(|it| it != text)
 }
 

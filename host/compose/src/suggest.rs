@@ -24,12 +24,12 @@ pub fn nearest<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> Opti
 }
 
 /// Returns `; did you mean 'ports'?` if a known word is similar, else an empty string.
-pub fn hint<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> String {
+pub(crate) fn hint<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> String {
     hint_or(word, known, "")
 }
 
 /// Returns `; did you mean 'ports'?` if a known word is similar, else `otherwise`.
-pub fn hint_or<'a>(
+pub(crate) fn hint_or<'a>(
     word: &str,
     known: impl IntoIterator<Item = &'a str>,
     otherwise: &str,
@@ -41,7 +41,7 @@ pub fn hint_or<'a>(
 }
 
 /// Returns `; did you mean 'always'?` if a known word is similar, else the list of known words.
-pub fn hint_or_list(word: &str, known: &[&str]) -> String {
+pub(crate) fn hint_or_list(word: &str, known: &[&str]) -> String {
     let list = format!(": use one of {}", known.join(", "));
     hint_or(word, known.iter().copied(), &list)
 }

@@ -20,7 +20,7 @@ use crate::limits::TRAEFIK_SCOPES_MAX;
 use crate::place::{Error, Result};
 use labels::{is_enabled, is_true, key_of, objects};
 use router::Router;
-pub use settings::Settings;
+pub(crate) use settings::Settings;
 use sticky::Sticky;
 
 const ADVICE: &str = "to expose the service anyway, use x-routes";
@@ -28,7 +28,7 @@ const ADVICE: &str = "to expose the service anyway, use x-routes";
 const KEYS: Table = Table::new("traefik", include_str!("traefik/traefik.keys"));
 
 /// The routers of a project.
-pub struct Routers<'a> {
+pub(crate) struct Routers<'a> {
     /// By the key of their service, with the highest rank first.
     all: BTreeMap<&'a str, Vec<Router>>,
     /// The service and index of each router that gives no route. Only these can be bypassed.
@@ -38,14 +38,14 @@ pub struct Routers<'a> {
 
 /// What the labels of one service mean.
 #[derive(Default)]
-pub struct Derived {
+pub(crate) struct Derived {
     pub routes: Vec<HttpRoute>,
     pub obstacles: Vec<Obstacle>,
 }
 
 impl<'a> Routers<'a> {
     /// Reads the labels of all services, because one service can define the middlewares of another.
-    pub fn new(
+    pub(crate) fn new(
         project: &'a BTreeMap<String, Labels>,
         settings: &'a Settings,
     ) -> Result<Routers<'a>> {
@@ -94,7 +94,7 @@ impl<'a> Routers<'a> {
         })
     }
 
-    pub fn derive(&self, key: &str, labels: &Labels) -> Derived {
+    pub(crate) fn derive(&self, key: &str, labels: &Labels) -> Derived {
         let mut derived = Derived::default();
         let Some(routers) = self.all.get(key) else {
             return derived;

@@ -29,7 +29,7 @@ use crate::suggest::{hint, hint_or};
 pub use declarations::{Declarations, declarations};
 use names::check_name;
 
-pub const DEFAULT_NETWORK: &str = "default";
+pub(crate) const DEFAULT_NETWORK: &str = "default";
 
 /// What the user selects on the command line.
 #[derive(Clone, Debug, Default)]

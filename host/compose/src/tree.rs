@@ -164,7 +164,7 @@ impl Node {
 }
 
 /// The beginning of `text` in quotes, for an error message.
-pub fn quoted(text: &str) -> String {
+pub(crate) fn quoted(text: &str) -> String {
     let beginning: String = text.chars().take(40).collect();
     format!("'{beginning}'")
 }

@@ -34,7 +34,7 @@ const LISTS: &[(&[&str], Key)] = &[
 
 /// Removes duplicates from the lists of every service. The services are in their long form, in
 /// which a range of ports has one entry for each port.
-pub fn enforce(root: &mut Node) {
+pub(crate) fn enforce(root: &mut Node) {
     root.visit(&["services", "*"], &mut |service| {
         for (path, key) in LISTS {
             service.visit(path, &mut |node| {

@@ -10,7 +10,7 @@ const OPERATORS: &str = "|&;<>()";
 
 /// A part of a command line for a shell.
 #[derive(Debug, PartialEq, Eq)]
-pub enum Token {
+pub(crate) enum Token {
     Word(String),
     /// Such as `||` or `>`. The number in `2>` is left out, and a line break is a `;`.
     Operator(String),
@@ -31,7 +31,7 @@ pub fn split(text: &str) -> Option<Vec<String>> {
 }
 
 /// Like [`split`], as a shell reads the text.
-pub fn tokens(text: &str) -> Option<Vec<Token>> {
+pub(crate) fn tokens(text: &str) -> Option<Vec<Token>> {
     let mut chars = text.trim().chars().peekable();
     let mut tokens = Vec::new();
 

@@ -4,7 +4,7 @@ use minicloud_client::image::ImageDefaults;
 use minicloud_node::worker::images::BundledImage;
 
 /// All bundled images, with the names that `service create` accepts.
-pub fn images() -> Vec<BundledImage> {
+pub(crate) fn images() -> Vec<BundledImage> {
     IMAGES.iter().map(image).collect()
 }
 

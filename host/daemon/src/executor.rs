@@ -30,14 +30,14 @@ use scratch::{Scratch, ScratchFolders};
 pub const COMPILER_SUBCOMMAND: &str = "compile-for-node";
 
 /// Runs the tasks of the node on an engine.
-pub struct EngineExecutor {
+pub(crate) struct EngineExecutor {
     engine: Engine,
     scratch: ScratchFolders,
 }
 
 impl EngineExecutor {
     /// Creates an engine that is sized for this machine.
-    pub fn new(data_dir: &Path) -> anyhow::Result<EngineExecutor> {
+    pub(crate) fn new(data_dir: &Path) -> anyhow::Result<EngineExecutor> {
         let compiler = compiler()?;
         let engine = cache::engine(data_dir, |cache| EngineOptions {
             descriptors_max: open_files::for_tasks(),

@@ -27,7 +27,7 @@ pub(crate) enum LogMode {
 }
 
 /// Creates the writer for each line of the log that does not go to the file.
-pub type LogWriter = fn() -> Box<dyn Write>;
+pub(crate) type LogWriter = fn() -> Box<dyn Write>;
 
 /// Waits for the last lines when it is dropped.
 #[must_use]

@@ -13,7 +13,7 @@ pub const PREVIOUS_LOG_FILE: &str = "minicloud.log.1";
 const FILE_BYTES_MAX: i64 = 8 << 20;
 
 /// Writes to standard error, which must be the log file in `data_dir`.
-pub struct LogFile {
+pub(crate) struct LogFile {
     pub data_dir: PathBuf,
 }
 
@@ -44,7 +44,7 @@ impl Write for LogFile {
     }
 }
 
-pub fn open(path: &Path) -> io::Result<File> {
+pub(crate) fn open(path: &Path) -> io::Result<File> {
     OpenOptions::new()
         .create(true)
         .append(true)

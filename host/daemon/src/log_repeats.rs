@@ -25,7 +25,7 @@ const PERIOD: Duration = Duration::from_secs(10);
 
 /// Formats lines as usual, but omits those above the limit.
 #[derive(Default)]
-pub struct LimitRepeats {
+pub(crate) struct LimitRepeats {
     format: Format,
     periods: Mutex<HashMap<Identifier, Period>>,
 }

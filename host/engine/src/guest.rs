@@ -2,10 +2,10 @@
 //!
 //! `store` and `capability` use each other, because wasmtime passes the whole state of an instance to
 //! each host function. The other modules build on these two.
-pub mod capability;
-pub mod command;
-pub mod component;
-pub mod cut_off;
-pub mod linker;
-pub mod store;
-pub mod trap;
+pub(crate) mod capability;
+pub(crate) mod command;
+pub(crate) mod component;
+pub(crate) mod cut_off;
+pub(crate) mod linker;
+pub(crate) mod store;
+pub(crate) mod trap;

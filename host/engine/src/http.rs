@@ -2,6 +2,6 @@
 //! at a time, and `instance` passes them to the guest.
 //!
 //! The requests that a guest sends are in `guest/capability/http.rs`.
-pub mod admission;
-pub mod instance;
-pub mod server;
+pub(crate) mod admission;
+pub(crate) mod instance;
+pub(crate) mod server;

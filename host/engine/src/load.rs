@@ -1,9 +1,9 @@
 //! Turns the bytes of a component into code that can run: configures wasmtime, compiles the component
 //! and keeps the result in a cache. `loader` connects these steps.
 mod cache;
-pub mod compiler;
-pub mod components;
-pub mod config;
+pub(crate) mod compiler;
+pub(crate) mod components;
+pub(crate) mod config;
 mod image;
-pub mod loader;
+pub(crate) mod loader;
 mod precompiled;

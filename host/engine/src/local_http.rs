@@ -11,16 +11,16 @@ use http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, Uri};
 use minicloud_heap::Account;
 use wasmtime_wasi_http::Error;
 
-pub use body::{BodyWriter, PipeBody, content_length};
+pub(crate) use body::{BodyWriter, PipeBody, content_length};
 
 /// hyper accepts no more headers than this.
-pub const HEADERS_MAX: usize = 100;
+pub(crate) const HEADERS_MAX: usize = 100;
 /// About the size of a request line or a status line, without the path.
 const FIRST_LINE_BYTES: usize = 17;
 /// The size of a colon, a space and a line break.
 const HEADER_SYNTAX_BYTES: usize = 4;
 
-pub struct RequestHead {
+pub(crate) struct RequestHead {
     pub method: Method,
     /// Only the path and the query.
     pub uri: Uri,
@@ -31,13 +31,13 @@ pub struct RequestHead {
     pub answer: oneshot::Sender<Result<ResponseHead, Error>>,
 }
 
-pub struct ResponseHead {
+pub(crate) struct ResponseHead {
     pub status: StatusCode,
     pub headers: HeaderMap,
 }
 
 /// Returns about the size that a head without its path would have in HTTP/1.
-pub fn head_bytes(headers: &HeaderMap) -> usize {
+pub(crate) fn head_bytes(headers: &HeaderMap) -> usize {
     let mut bytes = FIRST_LINE_BYTES;
     for (name, value) in headers {
         bytes += name.as_str().len() + value.len() + HEADER_SYNTAX_BYTES;
@@ -47,7 +47,7 @@ pub fn head_bytes(headers: &HeaderMap) -> usize {
 
 /// Copies headers into new memory. A clone would share the memory of their sender, so the receiver could
 /// keep it and make the sender exceed its limit.
-pub fn copy_headers(headers: &HeaderMap) -> HeaderMap {
+pub(crate) fn copy_headers(headers: &HeaderMap) -> HeaderMap {
     let mut copy = HeaderMap::with_capacity(headers.keys_len() + 2);
     for (name, value) in headers {
         let name = HeaderName::from_bytes(name.as_ref());

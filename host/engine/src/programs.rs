@@ -38,13 +38,13 @@ use streams::Streams;
 const TRAPPED: u8 = 134;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Purpose {
+pub(crate) enum Purpose {
     Service,
     Job,
 }
 
 #[derive(Clone)]
-pub struct Programs {
+pub(crate) struct Programs {
     context: Arc<TaskContext>,
     interpreter: Component,
     gate: Arc<OnceLock<Gate>>,
@@ -54,10 +54,10 @@ pub struct Programs {
 }
 
 /// The last line of standard error, which usually says why a task did not start.
-pub struct LastLine(Arc<Mutex<Vec<u8>>>);
+pub(crate) struct LastLine(Arc<Mutex<Vec<u8>>>);
 
 impl Programs {
-    pub fn new(
+    pub(crate) fn new(
         context: Arc<TaskContext>,
         interpreter: Component,
         gate: Arc<OnceLock<Gate>>,
@@ -72,7 +72,7 @@ impl Programs {
         }
     }
 
-    pub async fn run(self, purpose: Purpose, last_line: LastLine, ready: Ready) -> Exit {
+    pub(crate) async fn run(self, purpose: Purpose, last_line: LastLine, ready: Ready) -> Exit {
         let (context, lifecycle) = (&self.context, &self.context.lifecycle);
         if let Err(error) = context.unpack_root().await {
             ready.send(Err(error)).ok();
@@ -255,7 +255,7 @@ impl Programs {
 }
 
 impl LastLine {
-    pub fn watch(spec: &mut RunSpec) -> LastLine {
+    pub(crate) fn watch(spec: &mut RunSpec) -> LastLine {
         let (last, log) = (Arc::<Mutex<Vec<u8>>>::default(), spec.log.clone());
         let kept = last.clone();
         spec.log = Arc::new(move |stream, line| {

@@ -47,7 +47,11 @@ pub(crate) struct Gate {
 
 impl Gate {
     /// A WASI 0.2 instance handles one request at a time, so a number of `instances` is a limit too.
-    pub fn of_server(spec: &RunSpec, version: WasiVersion, instances: Option<Instances>) -> Gate {
+    pub(crate) fn of_server(
+        spec: &RunSpec,
+        version: WasiVersion,
+        instances: Option<Instances>,
+    ) -> Gate {
         let (instances, default) = match version {
             WasiVersion::P3 => (None, REQUESTS_ACTIVE_MAX),
             WasiVersion::P2 => (instances, INSTANCES_PER_TASK_MAX),

@@ -26,10 +26,10 @@ thread_local! {
 
 /// A pointer to a counter. It is valid as long as its user holds at least one byte of the count.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub struct Counter(NonNull<AtomicUsize>);
+pub(crate) struct Counter(NonNull<AtomicUsize>);
 
 /// The byte of the count that keeps a counter alive for its account.
-pub struct Owner(Counter);
+pub(crate) struct Owner(Counter);
 
 /// The previous counter of this thread. Dropping this value restores it, even after a panic.
 struct Previous {
@@ -44,14 +44,14 @@ unsafe impl Sync for Owner {}
 
 impl Counter {
     /// Returns the counter for the allocations of this thread.
-    pub fn current() -> Option<Counter> {
+    pub(crate) fn current() -> Option<Counter> {
         CURRENT.get()
     }
 
     /// # Safety
     ///
     /// The counter must be the current one, or the caller must hold a byte of its count.
-    pub unsafe fn add(self, mut bytes: usize) {
+    pub(crate) unsafe fn add(self, mut bytes: usize) {
         if CURRENT.get() == Some(self) {
             if let Some(rest) = CREDIT.get().checked_sub(bytes) {
                 CREDIT.set(rest);
@@ -67,7 +67,7 @@ impl Counter {
     /// # Safety
     ///
     /// The caller must hold these bytes, and at least one.
-    pub unsafe fn release(self, mut bytes: usize) {
+    pub(crate) unsafe fn release(self, mut bytes: usize) {
         if CURRENT.get() == Some(self) {
             let credit = CREDIT.get() + bytes;
             if credit <= CREDIT_BYTES_MAX {
@@ -98,18 +98,18 @@ impl Counter {
 }
 
 impl Owner {
-    pub fn new() -> Owner {
+    pub(crate) fn new() -> Owner {
         let counter = Box::leak(Box::new(AtomicUsize::new(1)));
         Owner(Counter(NonNull::from(counter)))
     }
 
-    pub fn allocated_bytes(&self) -> usize {
+    pub(crate) fn allocated_bytes(&self) -> usize {
         // SAFETY: the owner holds one byte.
         unsafe { self.0.0.as_ref() }.load(Ordering::Relaxed) - 1
     }
 
     /// Makes the counter the current one of this thread while `work` runs.
-    pub fn as_current<T>(&self, work: impl FnOnce() -> T) -> T {
+    pub(crate) fn as_current<T>(&self, work: impl FnOnce() -> T) -> T {
         let _previous = Previous::replace_by(self.0);
         work()
     }

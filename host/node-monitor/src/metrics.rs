@@ -76,7 +76,7 @@ impl Metrics {
 }
 
 impl Family {
-    pub fn is_counter(&self) -> bool {
+    pub(crate) fn is_counter(&self) -> bool {
         self.name.ends_with("_total")
     }
 }

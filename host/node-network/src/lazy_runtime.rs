@@ -8,14 +8,14 @@ use parking_lot::Mutex;
 use tokio::runtime::{Builder, Handle, Runtime};
 
 /// The threads start on first use, and end when this value is dropped.
-pub struct LazyRuntime {
+pub(crate) struct LazyRuntime {
     name: &'static str,
     threads: usize,
     runtime: Mutex<Option<Runtime>>,
 }
 
 impl LazyRuntime {
-    pub fn new(name: &'static str, threads: usize) -> LazyRuntime {
+    pub(crate) fn new(name: &'static str, threads: usize) -> LazyRuntime {
         LazyRuntime {
             name,
             threads,
@@ -23,7 +23,7 @@ impl LazyRuntime {
         }
     }
 
-    pub fn handle(&self) -> io::Result<Handle> {
+    pub(crate) fn handle(&self) -> io::Result<Handle> {
         let mut slot = self.runtime.lock();
         if let Some(runtime) = &*slot {
             return Ok(runtime.handle().clone());

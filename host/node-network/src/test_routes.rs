@@ -10,17 +10,17 @@ use minicloud_core::state::{Role, Slot};
 use minicloud_core::view::{Backend, NetworkRoute, NodeEndpoint, NodeView, Routes, ServiceRoute};
 use minicloud_net::{Switch, TaskNet};
 
-pub const BLUE: NetworkId = NetworkId(1);
-pub const INGRESS: NetworkId = NetworkId(2);
-pub const WEB: ServiceId = ServiceId(7);
-pub const VIP: Ipv4Addr = Ipv4Addr::new(10, 1, 0, 2);
+pub(crate) const BLUE: NetworkId = NetworkId(1);
+pub(crate) const INGRESS: NetworkId = NetworkId(2);
+pub(crate) const WEB: ServiceId = ServiceId(7);
+pub(crate) const VIP: Ipv4Addr = Ipv4Addr::new(10, 1, 0, 2);
 
 /// Returns the address of a task on `BLUE`.
-pub fn address(task: u64) -> Ipv4Addr {
+pub(crate) fn address(task: u64) -> Ipv4Addr {
     Ipv4Addr::new(10, 1, 1, task as u8)
 }
 
-pub fn at(ip: Ipv4Addr, port: u16) -> SocketAddr {
+pub(crate) fn at(ip: Ipv4Addr, port: u16) -> SocketAddr {
     SocketAddr::from((ip, port))
 }
 
@@ -32,12 +32,12 @@ fn addresses(task: u64) -> BTreeMap<NetworkId, Ipv4Addr> {
 }
 
 /// Attaches a task to a switch.
-pub fn attach(switch: &Switch, task: u64) -> TaskNet {
+pub(crate) fn attach(switch: &Switch, task: u64) -> TaskNet {
     switch.attach(TaskId(task), Some(WEB), addresses(task))
 }
 
 /// Returns the routes for these tasks. Each item of `tasks` is a task and its node.
-pub fn routes(tasks: &[(u64, u64)], ports: Vec<PublishedPort>) -> Routes {
+pub(crate) fn routes(tasks: &[(u64, u64)], ports: Vec<PublishedPort>) -> Routes {
     let backend = |(task, node): &(u64, u64)| Backend {
         task: TaskId(*task),
         slot: Slot::Replica(*task as u32),
@@ -76,7 +76,7 @@ pub fn routes(tasks: &[(u64, u64)], ports: Vec<PublishedPort>) -> Routes {
 }
 
 /// Returns a view with these routes and the nodes of their tasks. Node n has the address 192.0.2.n.
-pub fn view(routes: &Routes) -> Arc<NodeView> {
+pub(crate) fn view(routes: &Routes) -> Arc<NodeView> {
     let mut by_node: BTreeMap<NodeId, BTreeMap<NetworkId, Vec<Ipv4Addr>>> = BTreeMap::new();
     for backend in routes.services.values().flat_map(|web| &web.backends) {
         let by_network = by_node.entry(backend.node).or_default();

@@ -21,7 +21,7 @@ const FOLDER: &str = "certs.d";
 const FILE_BYTES_MAX: usize = 4 << 20;
 
 /// Returns the authorities that the machine and the current user trust for the registry.
-pub fn of(registry: &str) -> Result<Vec<Certificate>, OciError> {
+pub(crate) fn of(registry: &str) -> Result<Vec<Certificate>, OciError> {
     let own = credentials::folder().map(|folder| folder.join(FOLDER));
     let mut certificates = Vec::new();
 

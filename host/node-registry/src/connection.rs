@@ -29,7 +29,7 @@ use crate::limits::{
     REGISTRY_DRAIN_TIMEOUT, REGISTRY_PIECE_BYTES, REGISTRY_READ_TIMEOUT, REGISTRY_REDIRECTS_MAX,
 };
 
-pub struct Connection {
+pub(crate) struct Connection {
     client: Client,
     /// The name of the registry, for messages.
     pub registry: String,
@@ -43,7 +43,7 @@ pub struct Connection {
 }
 
 /// A request that can be sent any number of times.
-pub struct Request {
+pub(crate) struct Request {
     pub method: Method,
     pub url: Url,
     pub headers: HeaderMap,
@@ -57,13 +57,13 @@ pub struct Request {
 /// The value of the header `Authorization`. It is sent only to the scheme, host and port of
 /// `server`.
 #[derive(Clone)]
-pub struct Authorization {
+pub(crate) struct Authorization {
     pub server: Url,
     pub value: HeaderValue,
 }
 
 impl Request {
-    pub fn new(method: Method, url: Url) -> Request {
+    pub(crate) fn new(method: Method, url: Url) -> Request {
         Request {
             method,
             url,
@@ -74,14 +74,14 @@ impl Request {
         }
     }
 
-    pub fn with_header(mut self, name: HeaderName, value: &'static str) -> Request {
+    pub(crate) fn with_header(mut self, name: HeaderName, value: &'static str) -> Request {
         self.headers.insert(name, HeaderValue::from_static(value));
         self
     }
 }
 
 impl Connection {
-    pub fn new(registry: &str, url: Url) -> Result<Connection, OciError> {
+    pub(crate) fn new(registry: &str, url: Url) -> Result<Connection, OciError> {
         // This only fails if the process already has a provider, which works as well.
         let _ = minicloud_node_transport::tls_provider().install_default();
 
@@ -112,7 +112,7 @@ impl Connection {
     }
 
     /// Returns the first answer that is no redirect, whatever its status is.
-    pub async fn send(
+    pub(crate) async fn send(
         &self,
         request: &Request,
         authorization: Option<&Authorization>,
@@ -196,7 +196,7 @@ impl Connection {
     }
 
     /// Returns the next bytes of an answer, or `None` at its end.
-    pub async fn next(&self, response: &mut Response) -> Result<Option<Bytes>, Failure> {
+    pub(crate) async fn next(&self, response: &mut Response) -> Result<Option<Bytes>, Failure> {
         match timeout(self.read_timeout, response.chunk()).await {
             Ok(result) => result.map_err(|error| self.broken(response.url(), error)),
             Err(_) => Err(self.silent(response.url())),
@@ -204,7 +204,7 @@ impl Connection {
     }
 
     /// Returns the body of an answer that is not a component.
-    pub async fn document(&self, mut response: Response) -> Result<Bytes, Failure> {
+    pub(crate) async fn document(&self, mut response: Response) -> Result<Bytes, Failure> {
         let mut body = BytesMut::new();
         while let Some(piece) = self.next(&mut response).await? {
             body.extend_from_slice(&piece);
@@ -220,7 +220,7 @@ impl Connection {
     }
 
     /// Returns the URL in the header `Location`, which can be relative.
-    pub fn location(&self, response: &Response) -> Result<Url, Failure> {
+    pub(crate) fn location(&self, response: &Response) -> Result<Url, Failure> {
         let text = response
             .headers()
             .get(LOCATION)
@@ -233,13 +233,13 @@ impl Connection {
         })
     }
 
-    pub fn is_registry(&self, url: &Url) -> bool {
+    pub(crate) fn is_registry(&self, url: &Url) -> bool {
         url.origin() == self.url.origin()
     }
 
     /// Names the server of `url` in a message about the registry. The rest of a URL is never shown,
     /// because it can contain a signature.
-    pub fn subject(&self, url: &Url) -> String {
+    pub(crate) fn subject(&self, url: &Url) -> String {
         if self.is_registry(url) {
             "it".to_owned()
         } else {
@@ -247,12 +247,12 @@ impl Connection {
         }
     }
 
-    pub fn refused(&self, reason: String) -> Failure {
+    pub(crate) fn refused(&self, reason: String) -> Failure {
         let registry = self.registry.clone();
         OciError::Refused { registry, reason }.into()
     }
 
-    pub fn unreachable(&self, reason: String, retry_after: Option<Duration>) -> Failure {
+    pub(crate) fn unreachable(&self, reason: String, retry_after: Option<Duration>) -> Failure {
         let registry = self.registry.clone();
         Failure {
             error: OciError::Unreachable { registry, reason },
@@ -261,7 +261,12 @@ impl Connection {
     }
 
     /// Returns the failure for an answer that reports a temporary problem.
-    pub fn busy(&self, status: StatusCode, reason: String, retry_after: Duration) -> Failure {
+    pub(crate) fn busy(
+        &self,
+        status: StatusCode,
+        reason: String,
+        retry_after: Duration,
+    ) -> Failure {
         // A missing feature or a full disk outlasts the pauses.
         let lasts = matches!(status.as_u16(), 501 | 505 | 507);
         self.unreachable(reason, (!lasts).then_some(retry_after))
@@ -298,7 +303,7 @@ impl Connection {
     }
 }
 
-pub fn is_http(url: &Url) -> bool {
+pub(crate) fn is_http(url: &Url) -> bool {
     matches!(url.scheme(), "http" | "https")
 }
 

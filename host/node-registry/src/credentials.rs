@@ -40,7 +40,7 @@ const HUB: [&str; 3] = ["docker.io", "index.docker.io", "registry-1.docker.io"];
 const HUB_SERVER: &str = "https://index.docker.io/v1/";
 
 /// Returns the directory of the current user's Docker configuration.
-pub fn folder() -> Option<PathBuf> {
+pub(crate) fn folder() -> Option<PathBuf> {
     match std::env::var_os("DOCKER_CONFIG").filter(|folder| !folder.is_empty()) {
         Some(folder) => Some(PathBuf::from(folder)),
         None => Some(Path::new(&std::env::var_os("HOME")?).join(".docker")),

@@ -32,7 +32,7 @@ pub fn digest_of(component: &[u8]) -> Digest {
 }
 
 /// Returns the reason if `content` does not have the digest `expected`, which is SHA-256 or SHA-512.
-pub fn check(content: &[u8], expected: &str) -> Result<(), String> {
+pub(crate) fn check(content: &[u8], expected: &str) -> Result<(), String> {
     let (mut actual, hash) = if expected.starts_with("sha512:") {
         ("sha512:".to_owned(), digest(&SHA512, content))
     } else {

@@ -106,7 +106,7 @@ pub(super) struct Refusal {
 
 impl Refusal {
     /// Whether the same request may succeed later.
-    pub fn is_temporary(&self) -> bool {
+    pub(crate) fn is_temporary(&self) -> bool {
         let is_limited = |envelope: OciEnvelope| {
             let mut codes = envelope.errors.iter().map(|error| &error.code);
             codes.any(|code| *code == OciErrorCode::Toomanyrequests)
@@ -116,7 +116,7 @@ impl Refusal {
     }
 
     /// Returns the status, and the explanation of the server.
-    pub fn reason(&self) -> String {
+    pub(crate) fn reason(&self) -> String {
         let explanation = match self.envelope() {
             Some(envelope) => messages(&envelope),
             // The error pages of proxies say no more than the status.
@@ -137,7 +137,7 @@ impl Refusal {
     }
 
     /// Returns the error for a permanent refusal by the registry of `image`.
-    pub fn into_error(self, image: &str) -> OciError {
+    pub(crate) fn into_error(self, image: &str) -> OciError {
         let registry = registry_of(image);
         match (self.status, self.envelope()) {
             (StatusCode::UNAUTHORIZED, _) | (StatusCode::FORBIDDEN, None) => {

@@ -14,7 +14,7 @@ const ARCHITECTURES: [&str; 2] = ["wasm", "wasm32"];
 const ATTESTATION: &str = "unknown/unknown";
 
 #[derive(Deserialize)]
-pub struct Index {
+pub(crate) struct Index {
     manifests: Vec<Entry>,
 }
 
@@ -33,7 +33,7 @@ struct Platform {
 
 impl Index {
     /// Returns the digests of the manifests that can have a component, the most likely one first.
-    pub fn candidates(&self) -> Vec<&str> {
+    pub(crate) fn candidates(&self) -> Vec<&str> {
         let mut ranked = Vec::new();
         for entry in &self.manifests {
             if let Some(rank) = entry.rank() {
@@ -46,7 +46,7 @@ impl Index {
     }
 
     /// Returns the error for an index without a Wasm platform.
-    pub fn other_platforms(&self) -> Option<OciError> {
+    pub(crate) fn other_platforms(&self) -> Option<OciError> {
         let mut names = Vec::new();
         for entry in &self.manifests {
             let platform = entry.platform.as_ref()?;

@@ -11,7 +11,7 @@ use super::{Found, OciError};
 use crate::digest::digest_of;
 use minicloud_client::image::{ImageDefaults, Reference};
 
-pub const MEDIA_TYPE: &str = OCI_IMAGE_MEDIA_TYPE;
+pub(crate) const MEDIA_TYPE: &str = OCI_IMAGE_MEDIA_TYPE;
 const CONFIG_MEDIA_TYPE: &str = "application/vnd.wasm.config.v0+json";
 const LAYER_MEDIA_TYPE: &str = "application/wasm";
 /// The annotation of a layer with the name of its file.
@@ -20,7 +20,7 @@ const TITLE: &str = "org.opencontainers.image.title";
 const FILE_NAME: &str = "component.wasm";
 
 /// A new manifest, and the blobs that it refers to.
-pub struct NewManifest {
+pub(crate) struct NewManifest {
     pub bytes: Bytes,
     pub digest: String,
     pub config: Bytes,
@@ -41,7 +41,7 @@ struct Config {
 }
 
 /// Creates the manifest of a component. It depends only on the component and its defaults.
-pub fn make(component: &Bytes, defaults: &ImageDefaults) -> NewManifest {
+pub(crate) fn make(component: &Bytes, defaults: &ImageDefaults) -> NewManifest {
     let layer_digest = digest_of(component).to_string();
     let config = Config {
         created: "1970-01-01T00:00:00Z",
@@ -126,7 +126,7 @@ pub fn read(manifest: OciImageManifest, digest: String) -> Result<Found, OciErro
 }
 
 /// Checks a digest in a manifest or an index, before it becomes part of a URL.
-pub fn check_digest(digest: &str) -> Result<(), OciError> {
+pub(crate) fn check_digest(digest: &str) -> Result<(), OciError> {
     if Reference::is_digest(digest) {
         return Ok(());
     }

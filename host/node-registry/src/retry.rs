@@ -17,7 +17,7 @@ use crate::limits::{
 
 /// The result of an attempt that failed.
 #[derive(Debug)]
-pub struct Failure {
+pub(crate) struct Failure {
     pub error: OciError,
     /// The shortest pause before another attempt, or `None` if there must be none.
     pub retry_after: Option<Duration>,
@@ -33,14 +33,14 @@ impl From<OciError> for Failure {
 }
 
 /// The attempts and the time for pauses that one request has left.
-pub struct Retry {
+pub(crate) struct Retry {
     backoff: Backoff,
     failures: u32,
     pauses_left: Duration,
 }
 
 impl Retry {
-    pub fn new(pauses_max: Duration) -> Retry {
+    pub(crate) fn new(pauses_max: Duration) -> Retry {
         Retry {
             backoff: Backoff::new(REGISTRY_RETRY_DELAY, REGISTRY_PAUSES_MAX),
             failures: 0,
@@ -50,7 +50,7 @@ impl Retry {
 
     /// Restores the attempts, because a transfer got further than before. The time for pauses is
     /// not restored, so the retries remain limited.
-    pub fn progressed(&mut self) {
+    pub(crate) fn progressed(&mut self) {
         self.backoff.reset();
         self.failures = 0;
     }
@@ -111,7 +111,7 @@ fn final_error(mut failure: Failure) -> OciError {
 /// Returns the pause that an answer asks for, or zero: RFC 9110, section 10.2.3.
 ///
 /// A date is compared with the server's own time if possible, because the clocks can differ.
-pub fn retry_after(headers: &HeaderMap, now: SystemTime) -> Duration {
+pub(crate) fn retry_after(headers: &HeaderMap, now: SystemTime) -> Duration {
     let text = |name| Some(headers.get(name)?.to_str().ok()?.trim());
     let date = |name| httpdate::parse_http_date(text(name)?).ok();
 

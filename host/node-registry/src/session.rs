@@ -20,7 +20,7 @@ use super::token::{self, Challenge};
 /// A shorter secret is not hidden in messages, because it can be part of any word.
 const HIDDEN_BYTES_MIN: usize = 4;
 
-pub struct Session {
+pub(crate) struct Session {
     pub connection: Connection,
     reference: Reference,
     login: Option<Login>,
@@ -30,13 +30,13 @@ pub struct Session {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Access {
+pub(crate) enum Access {
     Pull,
     Push,
 }
 
 impl Session {
-    pub fn new(
+    pub(crate) fn new(
         connection: Connection,
         reference: &Reference,
         login: Option<Login>,
@@ -60,21 +60,29 @@ impl Session {
     }
 
     /// Returns the URL of `path` in the API of the registry.
-    pub fn url(&self, path: &str) -> Url {
+    pub(crate) fn url(&self, path: &str) -> Url {
         let mut url = self.connection.url.clone();
         url.set_path(&format!("/v2/{path}"));
         url
     }
 
     /// Sends a request, and returns the answer if it reports success.
-    pub async fn fetch(&self, request: &Request, access: Access) -> Result<Response, Failure> {
+    pub(crate) async fn fetch(
+        &self,
+        request: &Request,
+        access: Access,
+    ) -> Result<Response, Failure> {
         let response = self.send(request, access).await?;
         self.check(response).await
     }
 
     /// Sends a request, and returns the answer with any status. Logs in if necessary, also when a
     /// token has expired.
-    pub async fn send(&self, request: &Request, access: Access) -> Result<Response, Failure> {
+    pub(crate) async fn send(
+        &self,
+        request: &Request,
+        access: Access,
+    ) -> Result<Response, Failure> {
         let mut logged_in = Ok(());
         if let Some(challenge) = self.first_challenge(access).await? {
             logged_in = self.log_in(&challenge, access).await;
@@ -178,7 +186,7 @@ impl Session {
     }
 
     /// Returns the answer if it reports success.
-    pub async fn check(&self, response: Response) -> Result<Response, Failure> {
+    pub(crate) async fn check(&self, response: Response) -> Result<Response, Failure> {
         if response.status().is_success() {
             return Ok(response);
         }

@@ -37,13 +37,13 @@ struct File {
 }
 
 /// Returns the blob with the description. Old versions of Spin use the configuration for it.
-pub fn description(manifest: &OciImageManifest) -> Option<&OciDescriptor> {
+pub(crate) fn description(manifest: &OciImageManifest) -> Option<&OciDescriptor> {
     let mut blobs = manifest.layers.iter().chain([&manifest.config]);
     blobs.find(|blob| blob.media_type == MEDIA_TYPE)
 }
 
 /// Adds the settings in a description to the image, and warnings for those that a task cannot have.
-pub fn apply(description: &[u8], found: &mut Found) {
+pub(crate) fn apply(description: &[u8], found: &mut Found) {
     let application = serde_json::from_slice::<Application>(description);
     let components = application.map(|application| application.components);
     // Several components can share the one layer, each with its own settings.

@@ -21,12 +21,12 @@ use super::{OciError, route};
 const CLIENT_ID: &str = "minicloud";
 
 /// What a registry asks for.
-pub enum Challenge {
+pub(crate) enum Challenge {
     Password,
     Token(TokenServer),
 }
 
-pub struct TokenServer {
+pub(crate) struct TokenServer {
     url: Url,
     service: Option<String>,
     /// The scopes that the registry asks for, separated by spaces.
@@ -42,7 +42,7 @@ struct Tokens {
 
 impl Challenge {
     /// A token is preferred if the registry offers several schemes.
-    pub fn parse(headers: &HeaderMap) -> Option<Challenge> {
+    pub(crate) fn parse(headers: &HeaderMap) -> Option<Challenge> {
         let values = headers.get_all(WWW_AUTHENTICATE).iter();
         let texts = values.filter_map(|value| value.to_str().ok());
         let mut challenges = texts.flat_map(ChallengeParser::new).flatten();
@@ -75,7 +75,7 @@ impl TokenServer {
     }
 
     /// Returns the scope for all `actions` on `resource`, and the other scopes of the challenge.
-    pub fn scopes(&self, resource: &str, actions: &str) -> Vec<String> {
+    pub(crate) fn scopes(&self, resource: &str, actions: &str) -> Vec<String> {
         let mut scopes = vec![format!("{resource}:{actions}")];
         for scope in self.scope.split_whitespace() {
             if scope
@@ -89,7 +89,7 @@ impl TokenServer {
     }
 
     /// Gets a token for the registry.
-    pub async fn token(
+    pub(crate) async fn token(
         &self,
         connection: &Connection,
         scopes: &[String],
@@ -196,11 +196,11 @@ async fn read_token(
 }
 
 /// Returns `None` if the token cannot be part of a header.
-pub fn bearer(server: &Url, token: &str) -> Option<Authorization> {
+pub(crate) fn bearer(server: &Url, token: &str) -> Option<Authorization> {
     authorization(server, &format!("Bearer {token}"))
 }
 
-pub fn basic(server: &Url, login: &Login) -> Authorization {
+pub(crate) fn basic(server: &Url, login: &Login) -> Authorization {
     let encoded = STANDARD.encode(format!("{}:{}", login.username, login.password));
     authorization(server, &format!("Basic {encoded}")).expect("Base64 is valid in a header")
 }

@@ -4,14 +4,14 @@ use wasmparser::{ComponentExternalKind, Parser, Payload};
 
 /// The names of interfaces and functions, in the order of the component.
 #[derive(Debug, Default, Serialize)]
-pub struct World {
+pub(crate) struct World {
     exports: Vec<String>,
     imports: Vec<String>,
 }
 
 impl World {
     /// Returns an empty world if `component` is invalid. A node has checked each one that it stores.
-    pub fn of(component: &[u8]) -> World {
+    pub(crate) fn of(component: &[u8]) -> World {
         World::parse(component).unwrap_or_default()
     }
 

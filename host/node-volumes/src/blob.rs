@@ -7,11 +7,11 @@ use serde::de::{Error, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Blob(Bytes);
+pub(crate) struct Blob(Bytes);
 
 impl Blob {
     /// Returns a part of this blob without a copy. It keeps the whole blob in memory.
-    pub fn part(&self, range: Range<usize>) -> Blob {
+    pub(crate) fn part(&self, range: Range<usize>) -> Blob {
         Blob(self.0.slice(range))
     }
 }

@@ -18,23 +18,23 @@ use crate::blob::Blob;
 use crate::message::Block;
 use crate::record::{FileId, Kind, Times};
 use crate::tree::Tree;
-pub use folder::status_of_file;
-pub use real::RealDisk;
-pub use used::UsedVolumes;
-pub use writeback::start_writeback;
+pub(crate) use folder::status_of_file;
+pub(crate) use real::RealDisk;
+pub(crate) use used::UsedVolumes;
+pub(crate) use writeback::start_writeback;
 
 /// More files than this are synced together with their whole file system.
-pub const SYNCS_MAX: usize = 64;
+pub(crate) const SYNCS_MAX: usize = 64;
 
 /// A file of a follower. Each repair starts a new generation, because it changes the ids.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct StoreFile {
+pub(crate) struct StoreFile {
     pub generation: u64,
     pub content: Content,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Content {
+pub(crate) enum Content {
     /// The tree at a position.
     Tree(u64),
     /// The entries after a position.
@@ -43,11 +43,11 @@ pub enum Content {
 }
 
 /// The id of each inode of a folder.
-pub type Inodes = BTreeMap<u64, FileId>;
+pub(crate) type Inodes = BTreeMap<u64, FileId>;
 
 /// What the file system knows about an entry of a folder.
 #[derive(Clone, Debug)]
-pub struct Status {
+pub(crate) struct Status {
     pub inode: u64,
     pub has_name: bool,
     pub kind: Kind,
@@ -56,7 +56,7 @@ pub struct Status {
     pub times: Times,
 }
 
-pub trait Disk: Send + Sync + 'static {
+pub(crate) trait Disk: Send + Sync + 'static {
     fn read_state(&self) -> io::Result<Option<Vec<u8>>>;
     /// Replaces the state atomically and durably.
     fn write_state(&self, state: &[u8]) -> io::Result<()>;
@@ -106,7 +106,7 @@ pub trait Disk: Send + Sync + 'static {
     fn remove_all(&self) -> io::Result<()>;
 }
 
-pub trait DiskFile: Send + Sync {
+pub(crate) trait DiskFile: Send + Sync {
     /// Returns fewer bytes only at the end of the file.
     fn read(&self, offset: u64, count: usize) -> io::Result<Vec<u8>>;
     fn write(&self, offset: u64, bytes: &[u8]) -> io::Result<()>;
@@ -126,7 +126,7 @@ pub trait DiskFile: Send + Sync {
 }
 
 impl Content {
-    pub fn of(self, generation: u64) -> StoreFile {
+    pub(crate) fn of(self, generation: u64) -> StoreFile {
         StoreFile {
             generation,
             content: self,
@@ -134,6 +134,6 @@ impl Content {
     }
 }
 
-pub fn missing_folder() -> io::Error {
+pub(crate) fn missing_folder() -> io::Error {
     io::Error::new(io::ErrorKind::NotFound, Loss::Missing.to_string())
 }

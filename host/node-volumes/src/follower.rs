@@ -28,13 +28,13 @@ use crate::tree::Tree;
 use inbox::Inbox;
 
 /// Why a copy does not follow until the cluster lists its snapshot.
-pub const SET_ASIDE: &str = "its old data is becoming a snapshot";
+pub(crate) const SET_ASIDE: &str = "its old data is becoming a snapshot";
 
 /// A store for asynchronous code.
 #[derive(Clone)]
-pub struct SharedStore(Arc<Mutex<Store>>);
+pub(crate) struct SharedStore(Arc<Mutex<Store>>);
 
-pub struct Session<'a> {
+pub(crate) struct Session<'a> {
     pub store: &'a SharedStore,
     pub disk: &'a Arc<dyn Disk>,
     pub roles: Arc<CopySet>,
@@ -60,11 +60,11 @@ enum Stage {
 type Background = Option<tokio::task::JoinHandle<io::Result<()>>>;
 
 impl SharedStore {
-    pub fn new(disk: Arc<dyn Disk>) -> SharedStore {
+    pub(crate) fn new(disk: Arc<dyn Disk>) -> SharedStore {
         SharedStore(Arc::new(Mutex::new(Store::new(disk))))
     }
 
-    pub fn run<T: Send + 'static, F>(
+    pub(crate) fn run<T: Send + 'static, F>(
         &self,
         work: F,
     ) -> impl Future<Output = io::Result<T>> + use<T, F>
@@ -83,7 +83,7 @@ impl SharedStore {
 
 impl Session<'_> {
     /// Returns why the session has ended.
-    pub async fn run(self, mut stream: BoxStream) -> io::Error {
+    pub(crate) async fn run(self, mut stream: BoxStream) -> io::Error {
         let mut background = None;
         let Err(error) = self.follow(&mut stream, &mut background).await;
 
@@ -275,7 +275,7 @@ fn continue_repair(
 }
 
 /// Tells the leader why the stream ends.
-pub async fn refuse(mut stream: BoxStream, reason: String) {
+pub(crate) async fn refuse(mut stream: BoxStream, reason: String) {
     let sending = async {
         frame::write(&mut stream, &ToLeader::Refused(reason)).await?;
         stream.shutdown().await?;

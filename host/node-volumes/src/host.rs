@@ -46,7 +46,7 @@ pub trait Host: Send + Sync + 'static {
 }
 
 /// What all volumes of a node share.
-pub struct Context {
+pub(crate) struct Context {
     pub node: NodeId,
     pub host: Arc<dyn Host>,
     pub disks: Box<dyn Fn(VolumeId) -> Arc<dyn Disk> + Send + Sync>,
@@ -61,14 +61,17 @@ pub struct Context {
 
 impl Context {
     /// Runs work until the result is dropped, or until the node stops.
-    pub fn spawn(&self, work: impl Future<Output = ()> + Send + 'static) -> AbortOnDropHandle<()> {
+    pub(crate) fn spawn(
+        &self,
+        work: impl Future<Output = ()> + Send + 'static,
+    ) -> AbortOnDropHandle<()> {
         let work = self.stopped.clone().run_until_cancelled_owned(work);
         AbortOnDropHandle::new(tokio::spawn(async { _ = work.await }.in_current_span()))
     }
 }
 
 /// Runs work that waits for a disk. It continues even if the future is dropped.
-pub fn blocking<T: Send + 'static>(
+pub(crate) fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
 ) -> impl Future<Output = io::Result<T>> {
     let span = tracing::Span::current();

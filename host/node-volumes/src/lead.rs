@@ -25,14 +25,14 @@ use crate::message::FollowerStatus;
 use crate::record::FileId;
 use crate::store::Promoted;
 use crate::tree::Tree;
-pub use log::Next;
+pub(crate) use log::Next;
 use log::Queue;
-pub use loss::{is_loss, lost_file};
+pub(crate) use loss::{is_loss, lost_file};
 use missed::Missed;
 use taps::Taps;
-pub use taps::{Overflow, Tap, Tapped};
+pub(crate) use taps::{Overflow, Tap, Tapped};
 
-pub struct Lead {
+pub(crate) struct Lead {
     volume: VolumeId,
     epoch: u64,
     pub host: Arc<dyn Host>,
@@ -64,7 +64,7 @@ pub struct Lead {
 }
 
 /// What the leader knows about its folder while it records changes.
-pub struct Folder {
+pub(crate) struct Folder {
     pub tree: Tree,
     /// It can contain files that were removed.
     pub inodes: Inodes,
@@ -88,7 +88,7 @@ struct State {
 }
 
 impl Folder {
-    pub fn new(tree: Tree, inodes: Inodes) -> Folder {
+    pub(crate) fn new(tree: Tree, inodes: Inodes) -> Folder {
         let last_id = tree.last_id();
         Folder {
             tree,
@@ -107,7 +107,7 @@ impl State {
 
 impl Lead {
     /// `keeper` is notified when the roles should change.
-    pub fn new(
+    pub(crate) fn new(
         volume: VolumeId,
         roles: Arc<CopySet>,
         promoted: Option<Promoted>,
@@ -153,27 +153,27 @@ impl Lead {
         }
     }
 
-    pub fn volume(&self) -> VolumeId {
+    pub(crate) fn volume(&self) -> VolumeId {
         self.volume
     }
 
-    pub fn epoch(&self) -> u64 {
+    pub(crate) fn epoch(&self) -> u64 {
         self.epoch
     }
 
-    pub fn usage(&self) -> Arc<Usage> {
+    pub(crate) fn usage(&self) -> Arc<Usage> {
         let mut shared = self.usage.lock();
         let usage = shared.upgrade().unwrap_or_default();
         *shared = Arc::downgrade(&usage);
         usage
     }
 
-    pub fn read<T>(&self, look: impl FnOnce(&Leader) -> T) -> T {
+    pub(crate) fn read<T>(&self, look: impl FnOnce(&Leader) -> T) -> T {
         look(&self.state.lock().protocol)
     }
 
     /// Changes the protocol, and wakes everybody who may wait for that.
-    pub fn update<T>(&self, change: impl FnOnce(&mut Leader) -> T) -> T {
+    pub(crate) fn update<T>(&self, change: impl FnOnce(&mut Leader) -> T) -> T {
         self.update_state(|state| change(&mut state.protocol))
     }
 
@@ -222,31 +222,31 @@ impl Lead {
     }
 
     /// Lets the task run, because the leases of earlier leaders are over.
-    pub fn start(&self) {
+    pub(crate) fn start(&self) {
         self.update_state(|state| state.has_started = true);
     }
 
-    pub fn fence(&self) {
+    pub(crate) fn fence(&self) {
         self.update(Leader::fence);
     }
 
     /// Returns the step that the cluster should take, and the roles on which it is based.
-    pub fn step(&self) -> Option<(CopyStep, Arc<CopySet>)> {
+    pub(crate) fn step(&self) -> Option<(CopyStep, Arc<CopySet>)> {
         let state = self.state.lock();
         Some((state.step?, Arc::clone(state.protocol.roles())))
     }
 
-    pub fn accept_lease(&self, node: NodeId, lease: LeaseEnd) {
+    pub(crate) fn accept_lease(&self, node: NodeId, lease: LeaseEnd) {
         self.update_state(|state| state.leases.insert(node, lease));
     }
 
     /// Wakes the task after a lease has lapsed and was renewed.
-    pub fn wake(&self) {
+    pub(crate) fn wake(&self) {
         self.progress.notify_waiters();
     }
 
     /// Notes that the stream to a copy has ended. Returns whether the reason is new.
-    pub fn lose(&self, node: NodeId, reason: String) -> bool {
+    pub(crate) fn lose(&self, node: NodeId, reason: String) -> bool {
         self.update_state(|state| {
             state.protocol.lose(node);
             state.leases.remove(&node);
@@ -256,11 +256,11 @@ impl Lead {
         })
     }
 
-    pub fn edit_status(&self, node: NodeId, edit: impl FnOnce(&mut FollowerStatus)) {
+    pub(crate) fn edit_status(&self, node: NodeId, edit: impl FnOnce(&mut FollowerStatus)) {
         edit(self.state.lock().followers.entry(node).or_default());
     }
 
-    pub fn followers(&self) -> BTreeMap<NodeId, FollowerStatus> {
+    pub(crate) fn followers(&self) -> BTreeMap<NodeId, FollowerStatus> {
         let state = self.state.lock();
         let mut followers = state.followers.clone();
         followers.retain(|node, _| state.protocol.roles().holds(*node));
@@ -271,7 +271,7 @@ impl Lead {
         followers
     }
 
-    pub fn may_run(&self) -> bool {
+    pub(crate) fn may_run(&self) -> bool {
         let known_end = self.runs_until.load(Ordering::SeqCst);
         if known_end == u64::MAX {
             return true;
@@ -286,7 +286,7 @@ impl Lead {
     }
 
     /// Waits until the condition holds. It is checked again after each change.
-    pub async fn wait_until(&self, condition: impl Fn(&Lead) -> bool) {
+    pub(crate) async fn wait_until(&self, condition: impl Fn(&Lead) -> bool) {
         loop {
             let changed = self.progress.notified();
             if condition(self) {
@@ -296,12 +296,12 @@ impl Lead {
         }
     }
 
-    pub fn has_users(&self) -> bool {
+    pub(crate) fn has_users(&self) -> bool {
         self.state.lock().users > 0
     }
 
     /// Counts a task, unless it must wait.
-    pub fn add_user(&self) -> bool {
+    pub(crate) fn add_user(&self) -> bool {
         let mut state = self.state.lock();
         let may_run = self.now_nanos() < self.publish_lease(&state);
         let is_allowed = may_run && !state.protocol.roles().is_handing_over;
@@ -309,7 +309,7 @@ impl Lead {
         is_allowed
     }
 
-    pub fn remove_user(&self) {
+    pub(crate) fn remove_user(&self) {
         self.request_sync();
         self.update_state(|state| {
             state.users -= 1;

@@ -44,7 +44,7 @@ struct Grant {
 }
 
 /// The leases that this node grants.
-pub struct Grants {
+pub(crate) struct Grants {
     /// A lease covers only the volumes that this process follows.
     pub process: u64,
     /// When the leases of earlier processes are over.
@@ -59,7 +59,7 @@ struct Granted {
 }
 
 impl Grants {
-    pub fn new(process: u64, now: Duration) -> Grants {
+    pub(crate) fn new(process: u64, now: Duration) -> Grants {
         Grants {
             process,
             earlier_end: now + COPY_LEASE + COPY_LEASE_MARGIN,
@@ -68,14 +68,14 @@ impl Grants {
     }
 
     /// Excludes a volume from all further leases of a node. Returns when its earlier ones are over.
-    pub fn revoke(&self, leader: NodeId, volume: VolumeId, epoch: u64) -> Duration {
+    pub(crate) fn revoke(&self, leader: NodeId, volume: VolumeId, epoch: u64) -> Duration {
         let mut by_leader = self.by_leader.lock();
         let granted = by_leader.entry(leader).or_default();
         granted.revoked.insert(volume, epoch);
         granted.end
     }
 
-    pub async fn serve(
+    pub(crate) async fn serve(
         &self,
         host: &dyn Host,
         leader: NodeId,
@@ -104,17 +104,17 @@ impl Grants {
 
 /// The leases that this node holds.
 #[derive(Default)]
-pub struct Leases(Mutex<BTreeMap<NodeId, Weak<Lease>>>);
+pub(crate) struct Leases(Mutex<BTreeMap<NodeId, Weak<Lease>>>);
 
 /// The lease from one node. It is renewed until the last user drops it.
-pub struct Lease {
+pub(crate) struct Lease {
     shared: Arc<Shared>,
     _renewing: AbortOnDropHandle<()>,
 }
 
 /// When the lease from one process ends. All volumes share it, so that a renewal need not visit them.
 #[derive(Clone, Default)]
-pub struct LeaseEnd(Arc<AtomicU64>);
+pub(crate) struct LeaseEnd(Arc<AtomicU64>);
 
 struct Shared {
     node: NodeId,
@@ -134,14 +134,14 @@ struct Covered {
 
 impl LeaseEnd {
     /// A time of the host.
-    pub fn nanos(&self) -> u64 {
+    pub(crate) fn nanos(&self) -> u64 {
         self.0.load(Ordering::SeqCst)
     }
 }
 
 impl Leases {
     /// Returns the lease from a node, which stops and wakes `lead`.
-    pub fn join(&self, context: &Context, node: NodeId, lead: &Arc<Lead>) -> Arc<Lease> {
+    pub(crate) fn join(&self, context: &Context, node: NodeId, lead: &Arc<Lead>) -> Arc<Lease> {
         let mut leases = self.0.lock();
         leases.retain(|_, lease| lease.strong_count() > 0);
         let known = leases.get(&node).and_then(Weak::upgrade);
@@ -182,7 +182,7 @@ impl Lease {
     }
 
     /// Waits until the lease is valid, and returns the process that has granted it.
-    pub async fn granted(&self) -> u64 {
+    pub(crate) async fn granted(&self) -> u64 {
         let mut changes = self.shared.process.subscribe();
         let process = changes.wait_for(Option::is_some).await;
         process
@@ -192,13 +192,13 @@ impl Lease {
     }
 
     /// Waits until there is no valid lease from this process.
-    pub async fn lapsed(&self, process: u64) {
+    pub(crate) async fn lapsed(&self, process: u64) {
         let mut changes = self.shared.process.subscribe();
         changes.wait_for(|now| *now != Some(process)).await.ok();
     }
 
     /// Whether another process of the node has granted a lease since.
-    pub fn is_replaced(&self, process: u64) -> bool {
+    pub(crate) fn is_replaced(&self, process: u64) -> bool {
         self.shared
             .process
             .borrow()
@@ -206,7 +206,7 @@ impl Lease {
     }
 
     /// Lets the lease count for `lead`, which this process of the node has agreed to follow.
-    pub fn cover(&self, lead: &Lead, process: u64) {
+    pub(crate) fn cover(&self, lead: &Lead, process: u64) {
         let covered = self.shared.covered.lock();
         let last = covered.last.as_ref().filter(|(own, _)| *own == process);
         let end = last.map(|(_, end)| end.clone());

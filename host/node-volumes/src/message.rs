@@ -19,11 +19,11 @@ use crate::limits::{COPY_MESSAGE_BYTES_MAX, COPY_REQUEST_TIMEOUT, REPAIR_BLOCK_B
 use crate::record::FileId;
 
 /// Each block is compared only with one other, so this is as safe as a much longer hash in a table.
-pub const HASH_BYTES: usize = 12;
+pub(crate) const HASH_BYTES: usize = 12;
 
 /// The first message of a stream.
 #[derive(Debug, Serialize, Deserialize)]
-pub enum Request {
+pub(crate) enum Request {
     /// The sender leads the volume. The answer is [`ToLeader::Welcome`].
     Follow { volume: VolumeId, epoch: u64 },
     /// The sender is a manager, or has a copy too. The answer is a [`CopyStatus`].
@@ -37,7 +37,7 @@ pub enum Request {
 }
 
 #[derive(Debug, Serialize, Deserialize)]
-pub enum ToFollower {
+pub(crate) enum ToFollower {
     /// The follower drops all later entries.
     Resume {
         position: u64,
@@ -63,7 +63,7 @@ pub enum ToFollower {
 }
 
 #[derive(Debug, Serialize, Deserialize)]
-pub enum ToLeader {
+pub(crate) enum ToLeader {
     /// `process` is the one that grants the leases.
     Welcome {
         copy: CopyState,
@@ -84,24 +84,24 @@ pub enum ToLeader {
 }
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub enum Check {
+pub(crate) enum Check {
     Hash,
     Read,
 }
 
 /// The answer to a [`Check`] of some spans: a value for each. It is empty if the span cannot be read.
-pub type Checked = Result<Vec<Blob>, String>;
+pub(crate) type Checked = Result<Vec<Blob>, String>;
 
 /// A part of a file.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub struct Span {
+pub(crate) struct Span {
     pub id: FileId,
     pub offset: u64,
     pub count: u32,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
-pub struct Block {
+pub(crate) struct Block {
     pub id: FileId,
     pub offset: u64,
     pub bytes: Blob,
@@ -142,12 +142,18 @@ impl FollowerStatus {
     }
 }
 
-pub async fn read<T: DeserializeOwned>(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<T> {
+pub(crate) async fn read<T: DeserializeOwned>(
+    stream: &mut (impl AsyncRead + Unpin),
+) -> io::Result<T> {
     let message = frame::read_at_most(stream, COPY_MESSAGE_BYTES_MAX).await?;
     message.ok_or_else(|| io::Error::other("the other node has closed the stream"))
 }
 
-pub async fn ask_status(host: &dyn Host, node: NodeId, volume: VolumeId) -> io::Result<CopyStatus> {
+pub(crate) async fn ask_status(
+    host: &dyn Host,
+    node: NodeId,
+    volume: VolumeId,
+) -> io::Result<CopyStatus> {
     let exchange = async {
         let mut stream = host.open(node, StreamKind::Copies).await?;
         frame::write(&mut stream, &Request::Status { volume }).await?;
@@ -156,7 +162,7 @@ pub async fn ask_status(host: &dyn Host, node: NodeId, volume: VolumeId) -> io::
     timeout(COPY_REQUEST_TIMEOUT, exchange).await?
 }
 
-pub fn hash_blocks(bytes: &[u8]) -> Blob {
+pub(crate) fn hash_blocks(bytes: &[u8]) -> Blob {
     let mut hashes = Vec::new();
     for block in bytes.chunks(REPAIR_BLOCK_BYTES) {
         hashes.extend_from_slice(&blake3::hash(block).as_bytes()[..HASH_BYTES]);

@@ -11,13 +11,13 @@ use crate::message::ToFollower;
 use crate::record::invalid;
 
 #[derive(Default)]
-pub struct Packer {
+pub(crate) struct Packer {
     skips: u32,
 }
 
 impl Packer {
     /// Returns `None` if the message should be sent as it is.
-    pub fn pack(&mut self, message: &ToFollower) -> Option<ToFollower> {
+    pub(crate) fn pack(&mut self, message: &ToFollower) -> Option<ToFollower> {
         let ToFollower::Entries { entries, .. } = message else {
             return None;
         };
@@ -40,7 +40,7 @@ impl Packer {
 }
 
 /// Returns other messages as they are.
-pub fn unpack(message: ToFollower) -> io::Result<ToFollower> {
+pub(crate) fn unpack(message: ToFollower) -> io::Result<ToFollower> {
     let ToFollower::Packed(packed) = message else {
         return Ok(message);
     };

@@ -13,20 +13,20 @@ const USUAL_RECORD_BYTES: usize = 48;
 
 /// Identifies a file, a folder or a symbolic link in one volume.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct FileId(pub u64);
+pub(crate) struct FileId(pub u64);
 
 /// The top folder of a volume.
-pub const ROOT: FileId = FileId(0);
+pub(crate) const ROOT: FileId = FileId(0);
 
 /// A name in a folder.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct Place {
+pub(crate) struct Place {
     pub folder: FileId,
     pub name: Blob,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Kind {
+pub(crate) enum Kind {
     File,
     Folder,
     /// A symbolic link with its target.
@@ -35,13 +35,13 @@ pub enum Kind {
 
 /// Each is in seconds and nanoseconds since the Unix epoch.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Times {
+pub(crate) struct Times {
     pub accessed: (i64, u32),
     pub modified: (i64, u32),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Record {
+pub(crate) enum Record {
     Create {
         at: Place,
         id: FileId,
@@ -80,7 +80,7 @@ pub enum Record {
     },
 }
 
-pub fn encode(records: &[Record]) -> Blob {
+pub(crate) fn encode(records: &[Record]) -> Blob {
     // A buffer that grows would copy the content of a write again.
     let expected_bytes = |record: &Record| match record {
         Record::Write { bytes, .. } => USUAL_RECORD_BYTES + bytes.len(),
@@ -93,11 +93,11 @@ pub fn encode(records: &[Record]) -> Blob {
     bytes.into()
 }
 
-pub fn decode(entry: &[u8]) -> io::Result<Vec<Record>> {
+pub(crate) fn decode(entry: &[u8]) -> io::Result<Vec<Record>> {
     rmp_serde::from_slice(entry).map_err(invalid)
 }
 
 /// The error for data that is damaged, or does not fit the copy.
-pub fn invalid(cause: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> io::Error {
+pub(crate) fn invalid(cause: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, cause)
 }

@@ -7,14 +7,14 @@ use crate::record::FileId;
 use crate::tree::Tree;
 
 /// The spans are in the order of their ids and offsets, and each starts at a block.
-pub struct Rounds {
+pub(crate) struct Rounds {
     pub total_bytes: u64,
     /// What remains: each id with an offset and the length of its file.
     files: VecDeque<(FileId, u64, u64)>,
 }
 
 impl Rounds {
-    pub fn new(tree: &Tree) -> Rounds {
+    pub(crate) fn new(tree: &Tree) -> Rounds {
         let files = tree.files().filter(|(_, length)| *length > 0);
         Rounds {
             total_bytes: tree

@@ -27,7 +27,7 @@ use crate::message::{self, Request, ToFollower, ToLeader};
 use crate::packing::Packer;
 use crate::record::invalid;
 
-pub struct Sender {
+pub(crate) struct Sender {
     pub context: Arc<Context>,
     pub lead: Arc<Lead>,
     pub node: NodeId,
@@ -50,7 +50,7 @@ struct Link<'a> {
 }
 
 impl Sender {
-    pub async fn run(self) {
+    pub(crate) async fn run(self) {
         let lease = self
             .context
             .leases

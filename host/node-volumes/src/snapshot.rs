@@ -27,7 +27,7 @@ struct Snapshot<'a> {
 }
 
 /// The result contains only what is below `path`. Also returns the position of the instant in the log. Blocks.
-pub fn take(
+pub(crate) fn take(
     lead: &Arc<Lead>,
     stages: &Stages,
     path: &[Blob],

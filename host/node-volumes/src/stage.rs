@@ -21,13 +21,13 @@ use crate::tree::Tree;
 const PREFIX: &str = ".stage-";
 
 /// Creates the stages of one process.
-pub struct Stages {
+pub(crate) struct Stages {
     volumes: PathBuf,
     own_prefix: String,
     count: AtomicU64,
 }
 
-pub struct Stage {
+pub(crate) struct Stage {
     pub tree: Tree,
     /// Whether it becomes a volume of a preview.
     pub spares_disk: bool,
@@ -43,7 +43,7 @@ pub struct Staged {
 }
 
 impl Stages {
-    pub fn new(volumes: PathBuf, process: u64) -> Stages {
+    pub(crate) fn new(volumes: PathBuf, process: u64) -> Stages {
         Stages {
             volumes,
             own_prefix: format!("{PREFIX}{process:x}-"),
@@ -52,7 +52,7 @@ impl Stages {
     }
 
     /// Removes the stages of earlier processes.
-    pub fn remove_abandoned(&self) {
+    pub(crate) fn remove_abandoned(&self) {
         for entry in fs::read_dir(&self.volumes).into_iter().flatten().flatten() {
             let name = entry.file_name().to_string_lossy().into_owned();
             if name.starts_with(PREFIX) && !name.starts_with(&self.own_prefix) {
@@ -61,7 +61,7 @@ impl Stages {
         }
     }
 
-    pub fn create(&self, tree: Tree) -> io::Result<Stage> {
+    pub(crate) fn create(&self, tree: Tree) -> io::Result<Stage> {
         let number = self.count.fetch_add(1, Ordering::Relaxed);
         let top = self.volumes.join(format!("{}{number}", self.own_prefix));
         let staged = Staged { top };
@@ -82,14 +82,18 @@ impl Stages {
 
 impl Stage {
     /// Returns a file to which the caller writes so many bytes.
-    pub fn file(&mut self, id: FileId, bytes: u64) -> io::Result<Arc<dyn DiskFile>> {
+    pub(crate) fn file(&mut self, id: FileId, bytes: u64) -> io::Result<Arc<dyn DiskFile>> {
         self.check_space()?;
         self.data.count(bytes, &self.tree)?;
         self.data.file(id)
     }
 
     /// Applies an entry. `has_content` says whether the stage keeps the content of a file.
-    pub fn apply(&mut self, entry: &[u8], has_content: impl Fn(FileId) -> bool) -> io::Result<()> {
+    pub(crate) fn apply(
+        &mut self,
+        entry: &[u8],
+        has_content: impl Fn(FileId) -> bool,
+    ) -> io::Result<()> {
         self.data.count(entry.len() as u64, &self.tree)?;
         for record in decode(entry)? {
             let (changed, unlinked) = match &record {
@@ -127,7 +131,7 @@ impl Stage {
     }
 
     /// Builds the folder with these entries of the tree.
-    pub fn finish(mut self, tree: &Tree) -> io::Result<Staged> {
+    pub(crate) fn finish(mut self, tree: &Tree) -> io::Result<Staged> {
         for (id, length) in tree.files() {
             self.data.file(id)?.set_length(length)?;
         }

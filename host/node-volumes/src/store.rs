@@ -26,15 +26,15 @@ use crate::disk::{Content, Disk};
 use crate::limits::{PATROL_FILES, PATROL_FILES_PER_WRITE, SEGMENTS_MAX};
 use crate::record::{decode, invalid};
 use crate::tree::Tree;
-pub use data_files::DataFiles;
-pub use folder::{Note, Promoted};
+pub(crate) use data_files::DataFiles;
+pub(crate) use folder::{Note, Promoted};
 use inventory::Inventory;
 use journal::Journal;
-pub use reader::Reader;
-pub use repair::Repair;
-pub use segments::Applying;
+pub(crate) use reader::Reader;
+pub(crate) use repair::Repair;
+pub(crate) use segments::Applying;
 
-pub struct Store {
+pub(crate) struct Store {
     disk: Arc<dyn Disk>,
     /// `None` until the disk was read, and after an error.
     loaded: Option<Loaded>,
@@ -85,7 +85,7 @@ struct Files {
 }
 
 impl Store {
-    pub fn new(disk: Arc<dyn Disk>) -> Store {
+    pub(crate) fn new(disk: Arc<dyn Disk>) -> Store {
         Store {
             disk,
             loaded: None,
@@ -96,7 +96,10 @@ impl Store {
     }
 
     /// Runs an operation. If it fails, the next one reads the disk again.
-    pub fn attempt<T>(&mut self, work: impl FnOnce(&mut Store) -> io::Result<T>) -> io::Result<T> {
+    pub(crate) fn attempt<T>(
+        &mut self,
+        work: impl FnOnce(&mut Store) -> io::Result<T>,
+    ) -> io::Result<T> {
         let result = work(self);
         if let Err(error) = &result {
             (self.loaded, self.has_followed) = (None, false);
@@ -108,7 +111,7 @@ impl Store {
         result
     }
 
-    pub fn state(&mut self) -> io::Result<CopyState> {
+    pub(crate) fn state(&mut self) -> io::Result<CopyState> {
         let has_lost_files = self.has_lost_files;
         let loaded = self.load()?;
         let data = match loaded.state.files {
@@ -134,7 +137,7 @@ impl Store {
     }
 
     /// Like [`Store::state`], but first looks whether the disk still agrees.
-    pub fn current_state(&mut self) -> io::Result<CopyState> {
+    pub(crate) fn current_state(&mut self) -> io::Result<CopyState> {
         let files = self.loaded.as_ref().and_then(|loaded| loaded.state.files);
         match files {
             None => self.loaded = None,
@@ -147,12 +150,12 @@ impl Store {
         self.state()
     }
 
-    pub fn has_followed(&self) -> bool {
+    pub(crate) fn has_followed(&self) -> bool {
         self.has_followed
     }
 
     /// Checks that some more of the files of a follower are still there.
-    pub fn patrol(&mut self) -> io::Result<()> {
+    pub(crate) fn patrol(&mut self) -> io::Result<()> {
         self.check_files(PATROL_FILES)
     }
 
@@ -170,7 +173,7 @@ impl Store {
     }
 
     /// Drops the entries after a position, and follows the leader of an epoch.
-    pub fn resume(&mut self, epoch: u64, position: u64) -> io::Result<()> {
+    pub(crate) fn resume(&mut self, epoch: u64, position: u64) -> io::Result<()> {
         let (disk, files) = (self.disk.clone(), self.complete_files()?);
         let journal = &mut self.load()?.journal;
         if !(files.applied..=journal.end()).contains(&position) {
@@ -191,7 +194,12 @@ impl Store {
     }
 
     /// Adds entries durably, and returns the new position. `after` is the position before them.
-    pub fn append(&mut self, after: u64, entries: &[Blob], limit_bytes: u64) -> io::Result<u64> {
+    pub(crate) fn append(
+        &mut self,
+        after: u64,
+        entries: &[Blob],
+        limit_bytes: u64,
+    ) -> io::Result<u64> {
         let disk = self.disk.clone();
         self.check_files(PATROL_FILES_PER_WRITE)?;
         check_space(&*disk)?;
@@ -344,7 +352,7 @@ fn grow_within(
     Ok(())
 }
 
-pub fn check_space(disk: &dyn Disk) -> io::Result<()> {
+pub(crate) fn check_space(disk: &dyn Disk) -> io::Result<()> {
     if !disk.has_space() {
         return Err(io::Error::new(
             io::ErrorKind::StorageFull,

@@ -11,7 +11,7 @@ mod faults;
 mod golden;
 mod losses;
 mod real_task;
-pub mod replaced;
+pub(crate) mod replaced;
 mod snapshots;
 mod store;
 mod task;

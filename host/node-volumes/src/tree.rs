@@ -13,14 +13,14 @@ use serde::{Deserialize, Serialize};
 
 use crate::limits::COPIED_ENTRIES_MAX;
 use crate::record::{FileId, Kind, Place, ROOT, Record, Times, invalid};
-pub use paths::{LastLink, Step};
+pub(crate) use paths::{LastLink, Step};
 
 const NAME_BYTES_MAX: usize = 255;
 const TARGET_BYTES_MAX: usize = 4_095;
 const NANOS_PER_SECOND: u32 = 1_000_000_000;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Tree {
+pub(crate) struct Tree {
     nodes: BTreeMap<FileId, Node>,
     entries: BTreeMap<Place, FileId>,
     /// The same as `entries`, by id.
@@ -33,13 +33,13 @@ pub struct Tree {
 
 /// How much a volume contains.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Size {
+pub(crate) struct Size {
     entries: u64,
     bytes: u64,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Node {
+pub(crate) struct Node {
     pub kind: Kind,
     pub mode: u32,
     pub length: u64,
@@ -59,52 +59,55 @@ impl Default for Tree {
 }
 
 impl Tree {
-    pub fn node(&self, id: FileId) -> Option<&Node> {
+    pub(crate) fn node(&self, id: FileId) -> Option<&Node> {
         self.nodes.get(&id)
     }
 
-    pub fn at(&self, place: &Place) -> Option<FileId> {
+    pub(crate) fn at(&self, place: &Place) -> Option<FileId> {
         self.entries.get(place).copied()
     }
 
     /// The regular files with their lengths.
-    pub fn files(&self) -> impl Iterator<Item = (FileId, u64)> {
+    pub(crate) fn files(&self) -> impl Iterator<Item = (FileId, u64)> {
         self.files_in(..)
     }
 
-    pub fn files_in(&self, ids: impl RangeBounds<FileId>) -> impl Iterator<Item = (FileId, u64)> {
+    pub(crate) fn files_in(
+        &self,
+        ids: impl RangeBounds<FileId>,
+    ) -> impl Iterator<Item = (FileId, u64)> {
         let nodes = self.nodes.range(ids);
         let files = nodes.filter(|(_, node)| node.kind == Kind::File);
         files.map(|(id, node)| (*id, node.length))
     }
 
-    pub fn size(&self) -> Size {
+    pub(crate) fn size(&self) -> Size {
         Size {
             entries: self.entries.len() as u64,
             bytes: u64::try_from(self.content_bytes).unwrap_or(u64::MAX),
         }
     }
 
-    pub fn entry_count(&self) -> usize {
+    pub(crate) fn entry_count(&self) -> usize {
         self.entries.len()
     }
 
-    pub fn is_full(&self) -> bool {
+    pub(crate) fn is_full(&self) -> bool {
         self.entries.len() >= COPIED_ENTRIES_MAX
     }
 
     /// At most what the engine counts against the size limit.
-    pub fn used_bytes(&self) -> u64 {
+    pub(crate) fn used_bytes(&self) -> u64 {
         let names = self.entries.len() as u128 * u128::from(ENTRY_BYTES);
         u64::try_from(names + self.extra_bytes).unwrap_or(u64::MAX)
     }
 
-    pub fn last_id(&self) -> FileId {
+    pub(crate) fn last_id(&self) -> FileId {
         self.nodes.keys().next_back().copied().unwrap_or(ROOT)
     }
 
     /// Applies a record. If it does not fit, the tree is unchanged.
-    pub fn apply(&mut self, record: &Record) -> io::Result<()> {
+    pub(crate) fn apply(&mut self, record: &Record) -> io::Result<()> {
         match record {
             Record::Create { at, id, kind, mode } => self.create(at, *id, kind, *mode),
             Record::Link { at, id } => {
@@ -141,7 +144,7 @@ impl Tree {
     }
 
     /// The records that turn an empty tree into this one.
-    pub fn records(&self) -> Vec<Record> {
+    pub(crate) fn records(&self) -> Vec<Record> {
         let mut records = vec![Record::SetTimes {
             id: ROOT,
             times: self.nodes[&ROOT].times,
@@ -286,7 +289,7 @@ impl Tree {
 }
 
 impl Size {
-    pub fn is_below(self, other: Size) -> bool {
+    pub(crate) fn is_below(self, other: Size) -> bool {
         self.entries < other.entries || self.bytes < other.bytes
     }
 }

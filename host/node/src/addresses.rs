@@ -16,7 +16,7 @@ pub(crate) struct CurrentAddresses {
 }
 
 impl CurrentAddresses {
-    pub fn new(addresses: Addresses) -> CurrentAddresses {
+    pub(crate) fn new(addresses: Addresses) -> CurrentAddresses {
         CurrentAddresses {
             addresses,
             former: None,

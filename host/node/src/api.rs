@@ -95,7 +95,7 @@ pub(crate) struct Api {
 
 impl Api {
     /// Opens the socket in the data directory of the node. Fails if another node listens there.
-    pub async fn bind(api: NodeApi) -> io::Result<Api> {
+    pub(crate) async fn bind(api: NodeApi) -> io::Result<Api> {
         let path = socket::path(&api.data_dir);
         let listener = socket::bind(&path).await?;
         info!(socket = %path.display(), "the API is available");
@@ -131,7 +131,7 @@ impl Api {
 
     /// Serves requests until `shutdown` is cancelled. Then open streams end, and other requests get
     /// a short time to finish.
-    pub fn spawn(self, shutdown: CancellationToken) -> JoinHandle<()> {
+    pub(crate) fn spawn(self, shutdown: CancellationToken) -> JoinHandle<()> {
         crate::spawn(async move {
             let listener = ApiListener::new(self.listener);
             let ending = self.shared.ending.clone();

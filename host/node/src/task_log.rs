@@ -21,7 +21,7 @@ use tracing::{Span, debug, info, info_span};
 use crate::limits::STATUS_LOGGED_BYTES_MAX;
 
 /// Logs a change that the leader is about to propose, if it concerns a task.
-pub fn planned(change: &Change) {
+pub(crate) fn planned(change: &Change) {
     match change {
         Change::CreateTask(new) => {
             info!(task = %new.id, service = %new.service, slot = %new.slot, "creating a task");
@@ -46,7 +46,7 @@ pub fn planned(change: &Change) {
 }
 
 /// Logs a status that the leader is about to propose. `old` is the status in the cluster state.
-pub fn reported(node: NodeId, task: TaskId, old: &TaskStatus, new: &TaskStatus) {
+pub(crate) fn reported(node: NodeId, task: TaskId, old: &TaskStatus, new: &TaskStatus) {
     let (state, health) = (display(new.state), new.health.map(display));
     let reason = shortened(&new.message);
 
@@ -61,7 +61,7 @@ pub fn reported(node: NodeId, task: TaskId, old: &TaskStatus, new: &TaskStatus) 
 }
 
 /// Logs that this node has received a task. Returns the span for all its work on the task.
-pub fn received(assigned: &AssignedTask) -> Span {
+pub(crate) fn received(assigned: &AssignedTask) -> Span {
     let (service, slot) = (&assigned.service_name, assigned.slot);
     let span = info_span!("task", id = %assigned.id, name = %format_args!("{service}.{slot}"));
 
@@ -71,7 +71,7 @@ pub fn received(assigned: &AssignedTask) -> Span {
 }
 
 /// Logs a status of a task on this node. Call it inside the span of [`received`].
-pub fn observed(old: &TaskStatus, new: &TaskStatus) {
+pub(crate) fn observed(old: &TaskStatus, new: &TaskStatus) {
     let (state, health) = (display(new.state), new.health.map(display));
     let (exit_code, reason) = (new.exit_code, shortened(&new.message));
 

@@ -12,7 +12,7 @@ use minicloud_core::state::ClusterState;
 
 use crate::SpecError;
 
-pub fn references(
+pub(crate) fn references(
     state: &ClusterState,
     kind: FileKind,
     uses: &[FileUse],
@@ -42,7 +42,12 @@ fn reference(
     Ok(reference_to(found.id, &found.spec.name, kind, file))
 }
 
-pub fn reference_to(id: FileId, name: &str, kind: FileKind, file: &FileUse) -> FileReference {
+pub(crate) fn reference_to(
+    id: FileId,
+    name: &str,
+    kind: FileKind,
+    file: &FileUse,
+) -> FileReference {
     let target = file.target.as_deref().unwrap_or(name);
     let target = if target.starts_with('/') {
         target.to_owned()
@@ -58,7 +63,7 @@ pub fn reference_to(id: FileId, name: &str, kind: FileKind, file: &FileUse) -> F
 }
 
 /// Parses key-value buckets, and finds the secrets with their passwords.
-pub fn buckets(state: &ClusterState, texts: &[String]) -> Result<Vec<Bucket>, SpecError> {
+pub(crate) fn buckets(state: &ClusterState, texts: &[String]) -> Result<Vec<Bucket>, SpecError> {
     let mut buckets = Vec::new();
     for text in texts {
         let spec = text.parse::<BucketSpec>();
@@ -81,7 +86,7 @@ pub fn buckets(state: &ClusterState, texts: &[String]) -> Result<Vec<Bucket>, Sp
     Ok(buckets)
 }
 
-pub fn networks(
+pub(crate) fn networks(
     state: &ClusterState,
     names: &[String],
 ) -> Result<Vec<NetworkAttachment>, SpecError> {
@@ -97,7 +102,7 @@ pub fn networks(
 
 /// Returns the networks of a service. `aliases` contains the additional names of the service on
 /// each network.
-pub fn attachments(
+pub(crate) fn attachments(
     state: &ClusterState,
     names: &[String],
     aliases: &BTreeMap<String, Vec<String>>,
@@ -116,7 +121,7 @@ pub fn attachments(
 }
 
 /// Returns an error if users cannot attach a foreground task to one of the networks.
-pub fn check_attachable(state: &ClusterState, names: &[String]) -> Result<(), SpecError> {
+pub(crate) fn check_attachable(state: &ClusterState, names: &[String]) -> Result<(), SpecError> {
     for name in names {
         let id = find_network(state, name)?;
         let network = state.networks.get(&id);
@@ -129,7 +134,7 @@ pub fn check_attachable(state: &ClusterState, names: &[String]) -> Result<(), Sp
     Ok(())
 }
 
-pub fn find_network(state: &ClusterState, name: &str) -> Result<NetworkId, SpecError> {
+pub(crate) fn find_network(state: &ClusterState, name: &str) -> Result<NetworkId, SpecError> {
     match state.find_network(name) {
         Ok(network) => Ok(network.id),
         Err(Rejection::NotFound(_)) => Err(SpecError::not_found(format!(
@@ -141,7 +146,7 @@ pub fn find_network(state: &ClusterState, name: &str) -> Result<NetworkId, SpecE
 
 /// Derives the name of a service from the name of its image: `redis`, or `redis-2` if that name is
 /// in use.
-pub fn unused_name(state: &ClusterState, image: &str) -> String {
+pub(crate) fn unused_name(state: &ClusterState, image: &str) -> String {
     let file = image.rsplit('/').next().unwrap_or(image);
     let stem = file.split(['.', ':', '@']).next().unwrap_or(file);
     let valid: String = stem

@@ -19,7 +19,7 @@ struct Evaluator<'a, 'b> {
 }
 
 /// Returns `None` for an invalid or unsupported expression.
-pub fn evaluate(shell: &mut Shell<'_>, text: &str) -> Option<i64> {
+pub(crate) fn evaluate(shell: &mut Shell<'_>, text: &str) -> Option<i64> {
     let mut evaluator = Evaluator {
         shell,
         rest: text,

@@ -19,12 +19,13 @@ mod waits;
 
 use crate::Refusal;
 use crate::run::{Place, Ran, Shell};
-pub use modes::{MASK_VARIABLE, USUAL_MASK};
-pub use test::extended_test;
+pub(crate) use modes::MASK_VARIABLE;
+pub use modes::USUAL_MASK;
+pub(crate) use test::extended_test;
 pub use text::is_utc;
-pub use users::{manages_users, user_id};
+pub(crate) use users::{manages_users, user_id};
 
-pub use node::program_of_package;
+pub(crate) use node::program_of_package;
 
 /// Returns `None` for a use that is not implemented.
 type Utility = fn(&mut Shell<'_>, &[String], Place) -> Option<Ran>;
@@ -36,7 +37,7 @@ struct Options<'a> {
 }
 
 /// Returns `None` if the shell has no such command.
-pub fn run(shell: &mut Shell<'_>, name: &str, args: &[String], place: Place) -> Option<Ran> {
+pub(crate) fn run(shell: &mut Shell<'_>, name: &str, args: &[String], place: Place) -> Option<Ran> {
     let finders = [
         npm::find,
         node::find,
@@ -59,7 +60,7 @@ pub fn run(shell: &mut Shell<'_>, name: &str, args: &[String], place: Place) -> 
 }
 
 /// Whether the shell's own command runs even if a project has a script with this name.
-pub fn replaces_script(name: &str) -> bool {
+pub(crate) fn replaces_script(name: &str) -> bool {
     waits::SCRIPTS.contains(&name)
 }
 

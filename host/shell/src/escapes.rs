@@ -1,17 +1,17 @@
 //! Replaces `\n` and its relatives.
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Escapes {
+pub(crate) enum Escapes {
     Echo,
     /// Those of `printf`, `tr` and `$'...'`.
     Format,
 }
 
-pub fn unescaped(text: &str, escapes: Escapes) -> String {
+pub(crate) fn unescaped(text: &str, escapes: Escapes) -> String {
     String::from_utf8_lossy(&unescaped_bytes(text, escapes)).into_owned()
 }
 
-pub fn unescaped_bytes(text: &str, escapes: Escapes) -> Vec<u8> {
+pub(crate) fn unescaped_bytes(text: &str, escapes: Escapes) -> Vec<u8> {
     let (mut bytes, mut rest) = (Vec::new(), text.as_bytes());
     while let Some(&first) = rest.split_off_first() {
         let ([next, after @ ..], b'\\') = (rest, first) else {

@@ -1,8 +1,8 @@
 //! The limits of the shell. A build evaluates scripts in the process of the command line.
 
 /// The maximum depth of nested commands in a script, and of functions and scripts that call each other.
-pub const NESTING_MAX: usize = 40;
+pub(crate) const NESTING_MAX: usize = 40;
 /// The maximum size of the words of one command, and of a variable.
-pub const EXPANSION_BYTES_MAX: usize = 1 << 20;
+pub(crate) const EXPANSION_BYTES_MAX: usize = 1 << 20;
 /// The maximum size of the data in a pipe, or from a command substitution.
-pub const PIPE_BYTES_MAX: usize = 16 << 20;
+pub(crate) const PIPE_BYTES_MAX: usize = 16 << 20;

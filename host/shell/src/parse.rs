@@ -26,7 +26,7 @@ struct Parser<'a> {
 }
 
 /// The error names the line.
-pub fn script(text: &str) -> Parsed<List> {
+pub(crate) fn script(text: &str) -> Parsed<List> {
     let mut parser = Parser::new(text, 0);
     parser.whole().map_err(|problem| {
         let before = &text[..text.len() - parser.rest.len()];
@@ -38,12 +38,12 @@ pub fn script(text: &str) -> Parsed<List> {
 }
 
 /// Parses a text in which only `$`, backquotes and backslashes are special.
-pub fn document(text: &str) -> Parsed<Word> {
+pub(crate) fn document(text: &str) -> Parsed<Word> {
     Parser::new(text, 0).document_text()
 }
 
 /// Parses a text as one word, with its quotes.
-pub fn single_word(text: &str) -> Parsed<Word> {
+pub(crate) fn single_word(text: &str) -> Parsed<Word> {
     Parser::new(text, 0).word_until("")
 }
 

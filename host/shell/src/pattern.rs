@@ -3,33 +3,33 @@ use regex_lite::{Regex, escape};
 
 /// An expanded word. It remembers which characters were quoted, because those match only themselves.
 #[derive(Clone, Default)]
-pub struct Field(pub Vec<(char, bool)>);
+pub(crate) struct Field(pub Vec<(char, bool)>);
 
 impl Field {
-    pub fn of(text: &str, is_quoted: bool) -> Field {
+    pub(crate) fn of(text: &str, is_quoted: bool) -> Field {
         Field(text.chars().map(|c| (c, is_quoted)).collect())
     }
 
-    pub fn text(&self) -> String {
+    pub(crate) fn text(&self) -> String {
         self.0.iter().map(|(c, _)| c).collect()
     }
 
-    pub fn has_wildcard(&self) -> bool {
+    pub(crate) fn has_wildcard(&self) -> bool {
         let has = |wanted| self.0.contains(&(wanted, false));
         has('*') || has('?') || has('[') && has(']')
     }
 
-    pub fn matches(&self, text: &str) -> bool {
+    pub(crate) fn matches(&self, text: &str) -> bool {
         self.whole().is_some_and(|regex| regex.is_match(text))
     }
 
     /// The pattern as a regular expression for a whole text.
-    pub fn whole(&self) -> Option<Regex> {
+    pub(crate) fn whole(&self) -> Option<Regex> {
         Regex::new(&format!("(?s)^{}$", self.expression())).ok()
     }
 
     /// The pattern as a regular expression.
-    pub fn expression(&self) -> String {
+    pub(crate) fn expression(&self) -> String {
         let (mut expression, mut rest) = (String::new(), &self.0[..]);
         while let Some((first, after)) = rest.split_first() {
             rest = after;
@@ -52,7 +52,7 @@ impl Field {
     }
 
     /// The field as the operand of `=~`.
-    pub fn regex(&self) -> Option<Regex> {
+    pub(crate) fn regex(&self) -> Option<Regex> {
         let part = |(c, is_quoted): &(char, bool)| match is_quoted {
             true => escape(&c.to_string()),
             false => c.to_string(),

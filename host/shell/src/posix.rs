@@ -3,7 +3,7 @@
 //! One difference remains: of several alternatives, the first that matches wins, and not the longest.
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Syntax {
+pub(crate) enum Syntax {
     Basic,
     Extended,
 }
@@ -14,7 +14,7 @@ const ESCAPES: &str = "bBnrsStwW<>";
 const OPERATORS: &str = "(){}|+?";
 
 /// Returns `None` for an expression that would mean something else.
-pub fn translate(text: &str, syntax: Syntax) -> Option<String> {
+pub(crate) fn translate(text: &str, syntax: Syntax) -> Option<String> {
     let (mut result, mut rest) = (String::new(), text);
     let (mut is_start, mut is_repeated) = (true, false);
 

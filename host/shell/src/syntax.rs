@@ -2,32 +2,32 @@
 use std::cell::OnceCell;
 use std::rc::Rc;
 
-pub type List = Vec<Chain>;
+pub(crate) type List = Vec<Chain>;
 
 /// Pipelines that `&&` and `||` connect.
-pub struct Chain {
+pub(crate) struct Chain {
     pub pipelines: Vec<(Condition, Pipeline)>,
     pub is_background: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Condition {
+pub(crate) enum Condition {
     Always,
     Success,
     Failure,
 }
 
-pub struct Pipeline {
+pub(crate) struct Pipeline {
     pub is_negated: bool,
     pub commands: Vec<Command>,
 }
 
-pub struct Command {
+pub(crate) struct Command {
     pub kind: Kind,
     pub redirections: Vec<Redirection>,
 }
 
-pub enum Kind {
+pub(crate) enum Kind {
     Simple(Vec<(String, Word)>, Vec<Word>),
     Array(Array),
     /// Conditions with their bodies, and the body of `else`.
@@ -46,14 +46,14 @@ pub enum Kind {
 }
 
 /// `NAME=(WORD …)`
-pub struct Array {
+pub(crate) struct Array {
     pub name: String,
     pub words: Vec<Word>,
     pub appends: bool,
     pub is_local: bool,
 }
 
-pub enum Redirection {
+pub(crate) enum Redirection {
     Input(Word),
     /// A here-document. Its text follows the line of its command, so it is parsed later.
     Text(Rc<OnceCell<Word>>),
@@ -63,19 +63,19 @@ pub enum Redirection {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Descriptor {
+pub(crate) enum Descriptor {
     Output,
     Errors,
 }
 
-pub type Word = Vec<Part>;
+pub(crate) type Word = Vec<Part>;
 
-pub struct Part {
+pub(crate) struct Part {
     pub piece: Piece,
     pub is_quoted: bool,
 }
 
-pub enum Piece {
+pub(crate) enum Piece {
     Text(String),
     /// A name, and an operator such as `:-` with its operand.
     Parameter(String, Option<(&'static str, Word)>),
@@ -85,7 +85,7 @@ pub enum Piece {
 }
 
 /// Returns the text of a word that has neither quotes nor expansions.
-pub fn plain(word: &[Part]) -> Option<&str> {
+pub(crate) fn plain(word: &[Part]) -> Option<&str> {
     match word {
         [
             Part {
@@ -97,7 +97,7 @@ pub fn plain(word: &[Part]) -> Option<&str> {
     }
 }
 
-pub fn is_name(text: &str) -> bool {
+pub(crate) fn is_name(text: &str) -> bool {
     let is_valid = |c: char| c.is_ascii_alphanumeric() || c == '_';
     text.starts_with(|c: char| !c.is_ascii_digit()) && text.chars().all(is_valid)
 }

@@ -3,7 +3,7 @@
 use crate::{release, run, setup};
 
 /// Runs the benchmark in `tests/bench` with `args`. Builds only what the selected benchmarks need.
-pub fn bench(args: &[String]) -> anyhow::Result<()> {
+pub(crate) fn bench(args: &[String]) -> anyhow::Result<()> {
     let mut args: Vec<&str> = args.iter().map(String::as_str).collect();
     let is_plain = args.contains(&"--plain");
     args.retain(|arg| *arg != "--plain");

@@ -65,7 +65,7 @@ const TESTS: &[(&str, &[&str])] = &[
     ("CONTRIBUTING.md", &["--test=architecture"]),
 ];
 
-pub fn check(args: &[String]) -> anyhow::Result<()> {
+pub(crate) fn check(args: &[String]) -> anyhow::Result<()> {
     if !args.is_empty() {
         bail!("usage: cargo xtask check");
     }

@@ -23,14 +23,14 @@ const FOR_THE_DEMO: &[&str] = &[
 ];
 
 /// `args` are passed on to `minicloud demo`.
-pub fn demo(args: &[String]) -> anyhow::Result<()> {
+pub(crate) fn demo(args: &[String]) -> anyhow::Result<()> {
     run::announce("Building minicloud for the demo");
     build_with(FOR_THE_DEMO)?;
     run::replace(binary(), "demo", args)
 }
 
 /// Builds the whole program, without optimisation.
-pub fn build() -> anyhow::Result<()> {
+pub(crate) fn build() -> anyhow::Result<()> {
     run::announce("Building minicloud");
     build_with(&[])?;
     run::announce(&format!("The program is {}", binary().display()));

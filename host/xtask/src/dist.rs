@@ -19,7 +19,7 @@ const COMPLETIONS: [(&str, &str); 3] = [
     ("fish", "share/fish/vendor_completions.d/minicloud.fish"),
 ];
 
-pub fn dist(args: &[String]) -> anyhow::Result<()> {
+pub(crate) fn dist(args: &[String]) -> anyhow::Result<()> {
     let (mut program, mut out) = (None, run::target_dir().join("dist"));
     if args == ["--checksums"] {
         return complete(&out);

@@ -45,7 +45,7 @@ smart-punctuation = false
 enable = false
 "#;
 
-pub fn docs() -> anyhow::Result<()> {
+pub(crate) fn docs() -> anyhow::Result<()> {
     let folder = run::target_dir().join("docs");
     let _ = fs::remove_dir_all(&folder);
 

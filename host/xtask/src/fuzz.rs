@@ -17,7 +17,7 @@ const COVERAGE: &str = "-Cpasses=sancov-module \
     -Cllvm-args=-sanitizer-coverage-pc-table \
     -Cllvm-args=-sanitizer-coverage-trace-compares";
 
-pub fn fuzz(args: &[String]) -> anyhow::Result<()> {
+pub(crate) fn fuzz(args: &[String]) -> anyhow::Result<()> {
     let (seconds, names) = match args {
         [option, number, names @ ..] if option == "--seconds" => {
             let number = number.parse();

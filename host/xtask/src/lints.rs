@@ -18,7 +18,7 @@ const UNTYPED_PYTHON: &[&str] = &[
     ":!templates",
 ];
 
-pub fn format() -> anyhow::Result<()> {
+pub(crate) fn format() -> anyhow::Result<()> {
     for workspace in WORKSPACES
         .into_iter()
         .chain(projects::RUST.map(|(folder, _)| folder))
@@ -33,7 +33,7 @@ pub fn format() -> anyhow::Result<()> {
 }
 
 /// Lints TypeScript, Python and shell scripts. The build of the web page runs `tsc`.
-pub fn scripts(report: &Report) -> anyhow::Result<()> {
+pub(crate) fn scripts(report: &Report) -> anyhow::Result<()> {
     run::program("web", "npm", &["run", "--silent", "lint"])?;
 
     match setup::ruff() {
@@ -77,7 +77,7 @@ fn python_types(report: &Report) -> anyhow::Result<()> {
 }
 
 /// Checks the licenses and sources of all dependencies, and that none is banned.
-pub fn dependencies() -> anyhow::Result<()> {
+pub(crate) fn dependencies() -> anyhow::Result<()> {
     let program = setup::cargo_deny()?;
     let quiet = ["--allow", "duplicate", "--allow", "license-not-encountered"];
     let check = [&["check"], &quiet[..], &["bans", "licenses", "sources"]].concat();
@@ -88,7 +88,7 @@ pub fn dependencies() -> anyhow::Result<()> {
 }
 
 /// Checks all dependencies against the database of RustSec, which this downloads.
-pub fn advisories() -> anyhow::Result<()> {
+pub(crate) fn advisories() -> anyhow::Result<()> {
     let program = setup::cargo_deny()?;
     for workspace in WORKSPACES {
         run::program(workspace, &program, &["check", "advisories"])?;

@@ -7,7 +7,7 @@ use crate::setup::{self, MissingPackages};
 use crate::test::end_to_end;
 use crate::test_programs::{self, Shown};
 
-pub fn nemesis(args: &[String]) -> anyhow::Result<()> {
+pub(crate) fn nemesis(args: &[String]) -> anyhow::Result<()> {
     let name = match args {
         [] => "",
         [name] => name.as_str(),

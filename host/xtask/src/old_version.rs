@@ -31,7 +31,7 @@ const V0_5: Release = Release {
 };
 
 /// Builds the programs from which clusters can be upgraded, unless they exist.
-pub fn old_versions() -> anyhow::Result<()> {
+pub(crate) fn old_versions() -> anyhow::Result<()> {
     [V0_2, V0_3, V0_4, V0_5]
         .into_iter()
         .try_for_each(old_version)

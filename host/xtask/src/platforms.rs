@@ -17,7 +17,7 @@ const ARM64_PACKAGES: [&str; 3] = [
 /// With these, Cargo shares as much as it can with the build of the tests.
 const PACKAGES: [&str; 2] = ["--package=minicloud", "--package=dev-features"];
 
-pub fn platforms(args: &[String]) -> anyhow::Result<()> {
+pub(crate) fn platforms(args: &[String]) -> anyhow::Result<()> {
     setup::build_requirements()?;
     match args.iter().map(String::as_str).collect::<Vec<_>>()[..] {
         ["arm64"] => arm64(),
@@ -28,7 +28,7 @@ pub fn platforms(args: &[String]) -> anyhow::Result<()> {
 }
 
 /// Builds for Linux what macOS gets. This replaces the binary in `debug` until the next build.
-pub fn without_node() -> anyhow::Result<()> {
+pub(crate) fn without_node() -> anyhow::Result<()> {
     let variant = [
         "--package=minicloud-cli",
         "--features=minicloud-cli/without-node",
@@ -51,7 +51,7 @@ pub fn without_node() -> anyhow::Result<()> {
 }
 
 /// Builds the binary that the tests run under `qemu-user`.
-pub fn arm64() -> anyhow::Result<()> {
+pub(crate) fn arm64() -> anyhow::Result<()> {
     if !run::exists(ARM64_COMPILER) || !run::exists("qemu-aarch64-static") {
         MissingPackages::ask_for(&ARM64_PACKAGES)?.install()?;
     }
@@ -69,7 +69,7 @@ pub fn arm64() -> anyhow::Result<()> {
 }
 
 /// Checks the types. Linking would need the libraries of Apple.
-pub fn macos() -> anyhow::Result<()> {
+pub(crate) fn macos() -> anyhow::Result<()> {
     setup::target(MACOS)?;
     let zigbuild = setup::cargo_zigbuild()?;
 

@@ -7,7 +7,7 @@ use crate::report::Report;
 use crate::{run, setup};
 
 /// The Cargo projects that belong to no workspace, with the options of Clippy.
-pub const RUST: [(&str, &str); 3] = [
+pub(crate) const RUST: [(&str, &str); 3] = [
     ("templates/axum", "--all-targets"),
     ("templates/job", "--all-targets"),
     ("examples/rust-recipes", "--target=wasm32-wasip2"),
@@ -41,7 +41,7 @@ const RUBOCOP: [&str; 5] = [
     "tests/e2e/frameworks",
 ];
 
-pub fn lint(report: &Report) -> anyhow::Result<()> {
+pub(crate) fn lint(report: &Report) -> anyhow::Result<()> {
     let target = copies().join("target").display().to_string();
     for (folder, option) in RUST {
         let cargo = run::cargo_program();
@@ -103,7 +103,7 @@ pub fn lint(report: &Report) -> anyhow::Result<()> {
 }
 
 /// Installs the packages of a copy of an npm project. Returns the folder of the copy.
-pub fn npm_project(folder: &str) -> anyhow::Result<String> {
+pub(crate) fn npm_project(folder: &str) -> anyhow::Result<String> {
     let (source, copy) = (run::root().join(folder), copies().join(folder));
     let lock = |folder: &std::path::Path| fs::read(folder.join("package-lock.json")).ok();
     let is_installed =

@@ -15,7 +15,7 @@ const FOLDER: &str = "optimised";
 const TRAINING_CLIENTS: [&str; 5] = ["wrk", "h2load", "openssl", "redis-benchmark", "npm"];
 
 /// Returns the path of the binary. It is built again only if the source code has changed.
-pub fn release() -> anyhow::Result<PathBuf> {
+pub(crate) fn release() -> anyhow::Result<PathBuf> {
     let folder = run::target_dir().join(FOLDER);
     let program = folder.join("minicloud");
     if !program.exists() {

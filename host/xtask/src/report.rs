@@ -9,7 +9,7 @@ use anyhow::bail;
 use crate::run;
 
 /// Several threads can add to it.
-pub struct Report {
+pub(crate) struct Report {
     started: Instant,
     content: Mutex<Content>,
 }
@@ -22,7 +22,7 @@ struct Content {
 
 /// The results of some tests.
 #[derive(Debug, Default, PartialEq)]
-pub struct Tally {
+pub(crate) struct Tally {
     pub passed: usize,
     pub failed: Vec<String>,
     /// Each name with its reason.
@@ -31,7 +31,7 @@ pub struct Tally {
 
 impl Report {
     /// Runs the work, and prints its report. Fails if the work or a test has failed.
-    pub fn of(work: impl FnOnce(&Report) -> anyhow::Result<()>) -> anyhow::Result<()> {
+    pub(crate) fn of(work: impl FnOnce(&Report) -> anyhow::Result<()>) -> anyhow::Result<()> {
         let report = Report {
             started: Instant::now(),
             content: Mutex::default(),
@@ -50,7 +50,7 @@ impl Report {
     }
 
     /// Runs a step, and records its time.
-    pub fn step<T>(&self, name: &str, work: impl FnOnce() -> T) -> T {
+    pub(crate) fn step<T>(&self, name: &str, work: impl FnOnce() -> T) -> T {
         run::announce(&format!("== {name}"));
         let started = Instant::now();
         let result = work();
@@ -58,7 +58,7 @@ impl Report {
         result
     }
 
-    pub fn add(&self, tally: Tally) {
+    pub(crate) fn add(&self, tally: Tally) {
         let total = &mut self.content().tally;
         total.passed += tally.passed;
         total.failed.extend(tally.failed);
@@ -66,7 +66,7 @@ impl Report {
     }
 
     /// Records a check that cannot run on this machine. In CI, it counts as failed.
-    pub fn skip(&self, name: &str, reason: &str) {
+    pub(crate) fn skip(&self, name: &str, reason: &str) {
         let tally = &mut self.content().tally;
         if run::is_ci() {
             tally.failed.push(format!("{name}: {reason}"));
@@ -109,7 +109,7 @@ impl Content {
 
 /// The error of a run whose report already says what has failed.
 #[derive(Debug)]
-pub struct Reported;
+pub(crate) struct Reported;
 
 impl std::fmt::Display for Reported {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {

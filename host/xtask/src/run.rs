@@ -5,7 +5,7 @@ use std::process::Command;
 use anyhow::{Context, bail};
 
 /// The root of the repository.
-pub fn root() -> &'static Path {
+pub(crate) fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
         .ancestors()
         .nth(2)
@@ -13,7 +13,7 @@ pub fn root() -> &'static Path {
 }
 
 /// The target directory of Cargo for the host.
-pub fn target_dir() -> PathBuf {
+pub(crate) fn target_dir() -> PathBuf {
     match std::env::var_os("CARGO_TARGET_DIR") {
         Some(dir) => root().join(dir),
         None => root().join("target"),
@@ -21,18 +21,18 @@ pub fn target_dir() -> PathBuf {
 }
 
 /// Tells the user what happens next.
-pub fn announce(text: &str) {
+pub(crate) fn announce(text: &str) {
     eprintln!("\x1b[1m{text}\x1b[0m");
 }
 
 /// Prints a command and prepares it. `folder` is relative to the root.
-pub fn command(folder: &str, program: &str, args: &[&str]) -> Command {
+pub(crate) fn command(folder: &str, program: &str, args: &[&str]) -> Command {
     eprintln!("\x1b[2m+ {program} {}\x1b[0m", args.join(" "));
     silent_command(folder, program, args)
 }
 
 /// Like [`command`], without printing it.
-pub fn silent_command(folder: &str, program: &str, args: &[&str]) -> Command {
+pub(crate) fn silent_command(folder: &str, program: &str, args: &[&str]) -> Command {
     let mut command = Command::new(program);
     command.args(args).current_dir(root().join(folder));
     for name in variables_of_this_package() {
@@ -42,7 +42,7 @@ pub fn silent_command(folder: &str, program: &str, args: &[&str]) -> Command {
 }
 
 /// Runs `program` in `folder`, which is relative to the root. Fails if the program fails.
-pub fn program(folder: &str, program: &str, args: &[&str]) -> anyhow::Result<()> {
+pub(crate) fn program(folder: &str, program: &str, args: &[&str]) -> anyhow::Result<()> {
     let status = command(folder, program, args)
         .status()
         .with_context(|| format!("cannot start '{program}'; is it installed?"))?;
@@ -59,12 +59,12 @@ pub fn program(folder: &str, program: &str, args: &[&str]) -> anyhow::Result<()>
 }
 
 /// Like [`program`] at the root, but shows the output only if the program fails.
-pub fn quietly(program: &str, args: &[&str]) -> anyhow::Result<()> {
+pub(crate) fn quietly(program: &str, args: &[&str]) -> anyhow::Result<()> {
     quietly_in(".", program, args)
 }
 
 /// Like [`quietly`], in a folder that is relative to the root.
-pub fn quietly_in(folder: &str, program: &str, args: &[&str]) -> anyhow::Result<()> {
+pub(crate) fn quietly_in(folder: &str, program: &str, args: &[&str]) -> anyhow::Result<()> {
     let output = command(folder, program, args)
         .output()
         .with_context(|| format!("cannot start '{program}'; is it installed?"))?;
@@ -78,7 +78,7 @@ pub fn quietly_in(folder: &str, program: &str, args: &[&str]) -> anyhow::Result<
 }
 
 /// Whether this is continuous integration, where nothing may be skipped.
-pub fn is_ci() -> bool {
+pub(crate) fn is_ci() -> bool {
     std::env::var("CI").is_ok_and(|value| value == "true")
 }
 
@@ -93,17 +93,17 @@ fn variables_of_this_package() -> Vec<String> {
 }
 
 /// The Cargo program that runs this one.
-pub fn cargo_program() -> String {
+pub(crate) fn cargo_program() -> String {
     std::env::var("CARGO").unwrap_or_else(|_| "cargo".to_owned())
 }
 
 /// Runs Cargo at the root of the repository.
-pub fn cargo(args: &[&str]) -> anyhow::Result<()> {
+pub(crate) fn cargo(args: &[&str]) -> anyhow::Result<()> {
     program(".", &cargo_program(), args)
 }
 
 /// The output of a command, or `None` if it is not installed or has failed.
-pub fn output(program: &str, args: &[&str]) -> Option<String> {
+pub(crate) fn output(program: &str, args: &[&str]) -> Option<String> {
     let output = Command::new(program)
         .args(args)
         .current_dir(root())
@@ -116,14 +116,14 @@ pub fn output(program: &str, args: &[&str]) -> Option<String> {
 }
 
 /// Whether a program is on the search path.
-pub fn exists(program: &str) -> bool {
+pub(crate) fn exists(program: &str) -> bool {
     std::env::var_os("PATH")
         .is_some_and(|path| std::env::split_paths(&path).any(|dir| dir.join(program).is_file()))
 }
 
 /// Replaces this process with `program subcommand args`, so that the program itself handles Ctrl-C
 /// and sets the exit code.
-pub fn replace(program: PathBuf, subcommand: &str, args: &[String]) -> anyhow::Result<()> {
+pub(crate) fn replace(program: PathBuf, subcommand: &str, args: &[String]) -> anyhow::Result<()> {
     use std::os::unix::process::CommandExt;
     let error = Command::new(&program).arg(subcommand).args(args).exec();
     Err(error).with_context(|| format!("cannot start {}", program.display()))

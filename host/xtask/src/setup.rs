@@ -12,11 +12,11 @@ use std::path::PathBuf;
 use anyhow::{Context, ensure};
 
 use crate::run;
-pub use debian::MissingPackages;
-pub use peers::{docker, peer_program, peers, wasmtime};
-pub use servers::debian_server;
-pub use sqlite::{NODE_WORKSPACE, SQLITE_WORKSPACE, lint_node, native_sqlite, sqlite};
-pub use tools::{
+pub(crate) use debian::MissingPackages;
+pub(crate) use peers::{docker, peer_program, peers, wasmtime};
+pub(crate) use servers::debian_server;
+pub(crate) use sqlite::{NODE_WORKSPACE, SQLITE_WORKSPACE, lint_node, native_sqlite, sqlite};
+pub(crate) use tools::{
     build_tools, cargo_about, cargo_deny, cargo_zigbuild, go, lychee, mdbook, mypy,
     mypy_with_frameworks, python_clients, ruff, servers,
 };
@@ -24,7 +24,7 @@ pub use tools::{
 const WASM_TARGET: &str = "wasm32-wasip2";
 
 /// Installs a target with rustup, if it is missing.
-pub fn target(name: &str) -> anyhow::Result<()> {
+pub(crate) fn target(name: &str) -> anyhow::Result<()> {
     if rustlib().join(name).is_dir() {
         return Ok(());
     }
@@ -37,12 +37,12 @@ pub fn target(name: &str) -> anyhow::Result<()> {
 }
 
 /// Returns the target for which Rust compiles on this machine.
-pub fn host_target() -> anyhow::Result<String> {
+pub(crate) fn host_target() -> anyhow::Result<String> {
     run::output("rustc", &["--print", "host-tuple"]).context("cannot run rustc")
 }
 
 /// Returns the path of a tool of LLVM that matches the compiler. Installs it with rustup if it is missing.
-pub fn llvm_tool(name: &str) -> anyhow::Result<String> {
+pub(crate) fn llvm_tool(name: &str) -> anyhow::Result<String> {
     let tool = rustlib().join(host_target()?).join("bin").join(name);
     if !tool.is_file() {
         run::program(".", "rustup", &["component", "add", "llvm-tools"])?;
@@ -57,13 +57,13 @@ fn rustlib() -> PathBuf {
 }
 
 /// Checks or installs what the build script of `host/bundled` needs.
-pub fn build_requirements() -> anyhow::Result<()> {
+pub(crate) fn build_requirements() -> anyhow::Result<()> {
     target(WASM_TARGET)?;
     node_js::check().map_err(anyhow::Error::msg)
 }
 
 /// Builds the web page and all guests, including the test guests.
-pub fn guests() -> anyhow::Result<()> {
+pub(crate) fn guests() -> anyhow::Result<()> {
     build_requirements()?;
 
     run::announce("Building the web page");
@@ -72,7 +72,7 @@ pub fn guests() -> anyhow::Result<()> {
 }
 
 /// Builds all guests. The web page must exist.
-pub fn all_guests() -> anyhow::Result<()> {
+pub(crate) fn all_guests() -> anyhow::Result<()> {
     run::announce("Building the WebAssembly components");
     let build = [
         "build",
@@ -87,7 +87,7 @@ pub fn all_guests() -> anyhow::Result<()> {
 }
 
 /// Builds the JavaScript job of the shop example. The tests of the book cannot download its build tool.
-pub fn shop_job() -> anyhow::Result<()> {
+pub(crate) fn shop_job() -> anyhow::Result<()> {
     run::program("examples/shop/seed", "sh", &["build.sh"])
 }
 

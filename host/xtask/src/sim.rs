@@ -3,7 +3,7 @@ use anyhow::{Context, bail};
 
 use crate::run;
 
-pub const SEEDS_VARIABLE: &str = "MINICLOUD_SIM_SEEDS";
+pub(crate) const SEEDS_VARIABLE: &str = "MINICLOUD_SIM_SEEDS";
 const USAGE: &str = "usage: cargo xtask sim [volumes] [--seeds N] [--from S]";
 
 /// The package and the target of a simulation, its test, and how many seeds it runs by default.
@@ -14,13 +14,13 @@ const CONTROL_PLANE: Simulation = (
     "seeds::no_seed_loses_anything",
     1_000,
 );
-pub const VOLUMES: Simulation = (
+pub(crate) const VOLUMES: Simulation = (
     ["--package=minicloud-node-volumes", "--lib"],
     "tests::no_seed_loses_a_change",
     20_000,
 );
 
-pub fn sim(args: &[String]) -> anyhow::Result<()> {
+pub(crate) fn sim(args: &[String]) -> anyhow::Result<()> {
     let mut args = args.iter().peekable();
     let is_volumes = args.next_if(|name| *name == "volumes").is_some();
     let (target, test, mut seeds) = if is_volumes { VOLUMES } else { CONTROL_PLANE };

@@ -39,7 +39,7 @@ const COMPUTING: [&str; 3] = ["sim", "properties", "minicloud_node_volumes"];
 /// The guests always use their own target directory, whatever `CARGO_TARGET_DIR` says.
 const GUESTS: [&str; 3] = ["--all-targets", "--target-dir", "target"];
 
-pub fn test(args: &[String]) -> anyhow::Result<()> {
+pub(crate) fn test(args: &[String]) -> anyhow::Result<()> {
     let run_tests = match args.iter().map(String::as_str).collect::<Vec<_>>()[..] {
         [] => ordinary,
         ["--full"] => full::test,
@@ -61,7 +61,7 @@ fn ordinary(report: &Report, packages: MissingPackages) -> anyhow::Result<()> {
 }
 
 /// Runs the tests on clusters with this binary.
-pub fn with_program(program: &Path) -> anyhow::Result<()> {
+pub(crate) fn with_program(program: &Path) -> anyhow::Result<()> {
     let packages = MissingPackages::find()?;
     Report::of(|report| {
         let programs = beside(|| build(report), || install(report, packages))?;
@@ -164,7 +164,7 @@ fn threads_option() -> String {
 
 /// Runs programs that need no cluster in the same order as the whole suite. All at once, they would miss
 /// their deadlines on a small machine.
-pub fn selected(report: &Report, programs: &[TestProgram]) -> anyhow::Result<()> {
+pub(crate) fn selected(report: &Report, programs: &[TestProgram]) -> anyhow::Result<()> {
     beside(
         || report.step("tests", || in_real_time(report, programs)),
         || compute(report, programs, &[]),
@@ -232,7 +232,7 @@ fn compute(report: &Report, programs: &[TestProgram], options: &[&str]) -> anyho
     })
 }
 
-pub fn end_to_end(programs: &[TestProgram]) -> anyhow::Result<&TestProgram> {
+pub(crate) fn end_to_end(programs: &[TestProgram]) -> anyhow::Result<&TestProgram> {
     let program = programs.iter().find(|program| program.name() == END_TO_END);
     program.context("Cargo has not built the end-to-end tests")
 }

@@ -24,7 +24,7 @@ const LAST_LINES_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The compiled program of a test.
 #[derive(Clone, Debug, PartialEq)]
-pub struct TestProgram {
+pub(crate) struct TestProgram {
     path: PathBuf,
     /// The directory of its package. Tests expect to run there.
     package: PathBuf,
@@ -33,7 +33,7 @@ pub struct TestProgram {
 
 /// What a program prints while it runs.
 #[derive(Clone, Copy, PartialEq)]
-pub enum Shown {
+pub(crate) enum Shown {
     Nothing,
     Progress,
     /// The tests run one after the other, and show their output.
@@ -64,19 +64,19 @@ impl TestProgram {
     }
 
     /// The name of the test target, or that of the crate for unit tests.
-    pub fn name(&self) -> &str {
+    pub(crate) fn name(&self) -> &str {
         let file = self.path.file_name().and_then(|name| name.to_str());
         let file = file.unwrap_or_default();
         file.rsplit_once('-').map_or(file, |(name, _)| name)
     }
 
     /// Adds a variable to the environment of the tests.
-    pub fn set_variable(&mut self, name: &'static str, value: impl Into<OsString>) {
+    pub(crate) fn set_variable(&mut self, name: &'static str, value: impl Into<OsString>) {
         self.variables.push((name, value.into()));
     }
 
     /// Returns the names of the tests that these options select.
-    pub fn list(&self, options: &[&str]) -> anyhow::Result<Vec<String>> {
+    pub(crate) fn list(&self, options: &[&str]) -> anyhow::Result<Vec<String>> {
         let listed = Command::new(&self.path)
             .args(["--list", "--format=terse"])
             .args(options)
@@ -89,12 +89,12 @@ impl TestProgram {
     }
 
     /// Runs the tests. Prints one line if all pass, and otherwise the output of those that fail.
-    pub fn run(&self, options: &[&str], shown: Shown) -> anyhow::Result<Tally> {
+    pub(crate) fn run(&self, options: &[&str], shown: Shown) -> anyhow::Result<Tally> {
         self.run_with(Command::new(&self.path), options, shown)
     }
 
     /// Like [`TestProgram::run`], with a low priority.
-    pub fn run_in_background(&self, options: &[&str]) -> anyhow::Result<Tally> {
+    pub(crate) fn run_in_background(&self, options: &[&str]) -> anyhow::Result<Tally> {
         let mut command = Command::new("nice");
         command.args(["-n", "15"]).arg(&self.path);
         self.run_with(command, options, Shown::Nothing)
@@ -193,12 +193,12 @@ fn send_lines(from: Option<impl Read + Send + 'static>, pipe: Pipe, to: Sender<(
 ///
 /// Clippy is the compiler for our own packages, so the build also checks their lints. `cargo clippy`
 /// would go through all dependencies a second time, which takes four minutes on 2 cores.
-pub fn build(folder: &str, targets: &[&str]) -> anyhow::Result<Vec<TestProgram>> {
+pub(crate) fn build(folder: &str, targets: &[&str]) -> anyhow::Result<Vec<TestProgram>> {
     build_selected(folder, &[&["--workspace"], targets].concat())
 }
 
 /// Like [`build`], for any selection of packages, features and targets.
-pub fn build_selected(folder: &str, selection: &[&str]) -> anyhow::Result<Vec<TestProgram>> {
+pub(crate) fn build_selected(folder: &str, selection: &[&str]) -> anyhow::Result<Vec<TestProgram>> {
     let messages = ["--no-run", "--message-format", "json-render-diagnostics"];
     let arguments = [&["test"], selection, &messages].concat();
     let mut cargo = with_lints(folder, &arguments);
@@ -216,7 +216,7 @@ pub fn build_selected(folder: &str, selection: &[&str]) -> anyhow::Result<Vec<Te
 }
 
 /// Prepares Cargo with Clippy as the compiler for our own packages.
-pub fn with_lints(folder: &str, arguments: &[&str]) -> Command {
+pub(crate) fn with_lints(folder: &str, arguments: &[&str]) -> Command {
     let mut cargo = run::command(folder, &run::cargo_program(), arguments);
     cargo.env("RUSTC_WORKSPACE_WRAPPER", "clippy-driver");
     cargo.env("CLIPPY_ARGS", "--deny=warnings");

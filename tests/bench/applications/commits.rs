@@ -14,7 +14,7 @@ const DELAY_MS: u32 = 1;
 const CLIENTS: u32 = 16;
 const AIM: f64 = 1.2;
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     let wrk = Wrk(program("wrk", "wrk")?);
     let machines = Distant::new(DELAY_MS)?;
     let cluster = Cluster::on(&machines)?;

@@ -41,7 +41,7 @@ struct Server {
     first_answer_seconds: f64,
 }
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     let wrk = Wrk(program("wrk", "wrk")?);
     let mut figures = Vec::new();
     for template in ["hono", "flask", "django", "fastapi"] {

@@ -4,7 +4,7 @@ use crate::figure::Figure;
 use crate::peer::program;
 use crate::wrk::Wrk;
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     program("go", "golang")?;
     frameworks::measure(&Wrk(program("wrk", "wrk")?), "go")
 }

@@ -4,9 +4,9 @@ use crate::figure::Figure;
 use crate::peer::program;
 use crate::wrk::Wrk;
 
-pub const TEMPLATES: [&str; 2] = ["express", "sveltekit"];
+pub(crate) const TEMPLATES: [&str; 2] = ["express", "sveltekit"];
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     let wrk = Wrk(program("wrk", "wrk")?);
     let mut figures = Vec::new();
     for template in TEMPLATES {

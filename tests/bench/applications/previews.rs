@@ -21,7 +21,7 @@ const SLEEP_SOON: &str =
 /// The allocator of a node returns free memory after a while.
 const SETTLING_TIME: Duration = Duration::from_secs(15);
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     let cluster = Cluster::with_managers(1)?;
     let (node, project) = (&cluster.nodes[0], new_project(&cluster, "flask")?);
     let deploy = format!("deploy --project-directory {}", quote(&project)?);

@@ -45,7 +45,7 @@ struct Watch {
     times: PathBuf,
 }
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     let mut figures = Vec::new();
     for (template, file, aim) in TEMPLATES {
         let cluster = Cluster::with_managers(1)?;

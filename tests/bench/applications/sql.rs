@@ -16,10 +16,10 @@ const QUERIES: [(&str, &str); 2] = [
     ("read", "SELECT text FROM notes WHERE id = :key"),
     ("insert", INSERT),
 ];
-pub const INSERT: &str = "INSERT INTO events (note) VALUES (:key)";
+pub(crate) const INSERT: &str = "INSERT INTO events (note) VALUES (:key)";
 const AIM: f64 = 0.7;
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     let wrk = Wrk(program("wrk", "wrk")?);
     let (cluster, postgres) = (Cluster::with_managers(1)?, Postgres::alone()?);
     start_database(&cluster, &schema("INTEGER"))?;
@@ -51,7 +51,7 @@ pub fn run() -> anyhow::Result<Vec<Figure>> {
     Ok(figures)
 }
 
-pub fn target(node: &Node, script: &Path, clients: u32) -> anyhow::Result<Target> {
+pub(crate) fn target(node: &Node, script: &Path, clients: u32) -> anyhow::Result<Target> {
     Ok(Target {
         url: format!("http://{}:{DATABASE_PORT}/v3/pipeline", node.ip),
         connections: clients,
@@ -60,11 +60,11 @@ pub fn target(node: &Node, script: &Path, clients: u32) -> anyhow::Result<Target
     })
 }
 
-pub fn pgbench_script(query: &str) -> String {
+pub(crate) fn pgbench_script(query: &str) -> String {
     format!("\\set key random(1, {ROWS})\n{query};")
 }
 
-pub fn schema(key_type: &str) -> String {
+pub(crate) fn schema(key_type: &str) -> String {
     format!(
         "CREATE TABLE notes (id INTEGER PRIMARY KEY, text TEXT); \
          CREATE TABLE events (id {key_type} PRIMARY KEY, note INTEGER); \
@@ -74,7 +74,7 @@ pub fn schema(key_type: &str) -> String {
 }
 
 /// A failed statement has the status 200, so the script looks at the body.
-pub fn wrk_script(query: &str) -> String {
+pub(crate) fn wrk_script(query: &str) -> String {
     let argument = r#"{"type":"integer","value":"%d"}"#;
     let execute = format!(r#"{{"type":"execute","stmt":{{"sql":"{query}","args":[{argument}]}}}}"#);
     format!(

@@ -25,7 +25,7 @@ const ROUNDS: usize = 3;
 const WARM_UP_SECONDS: u32 = 4;
 const RATE_AIM: f64 = 0.7;
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     let wrk = Wrk(program("wrk", "wrk")?);
     let mut figures = measure(&wrk, "django")?;
     figures.extend(measure(&wrk, "express")?);

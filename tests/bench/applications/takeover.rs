@@ -13,7 +13,7 @@ const PORT: u16 = 8000;
 const AGE: Duration = Duration::from_secs(30);
 const LONGER_SECONDS_AIM: f64 = 1.0;
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     let (mut rust, mut python) = (Vec::new(), Vec::new());
     for _ in 0..ROUNDS {
         let [of_rust, of_python] = lose_node()?;

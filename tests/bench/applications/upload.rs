@@ -24,7 +24,7 @@ const EDITS: [(&str, &str, &str); 4] = [
 const PACKET_BYTES_MAX: usize = 1_472;
 const PERCENT_AIM: f64 = 2.0;
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     let mut figures = Vec::new();
     for (template, file, text) in EDITS {
         let cluster = Cluster::with_managers(1)?;

@@ -14,7 +14,7 @@ const WAKES: usize = 30;
 /// A task counts as sleeping while its program still ends. A request at that time would measure the end too.
 const ENDING_TIME: Duration = Duration::from_millis(500);
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     let cluster = Cluster::with_managers(1)?;
     let rust = wakes(&cluster.nodes[0], "rust", "hasher", "/")?.at_most(2.0);
     let mut figures = vec![rust];

@@ -17,7 +17,7 @@ const WARM_UP: &str = "--warm-up-time=300ms";
 const CIPHER: &str = "TLS_AES_128_GCM_SHA256";
 const CLOSE: &str = "--header=connection: close";
 
-pub const LOADS: &[Load] = &[
+pub(super) const LOADS: &[Load] = &[
     Load {
         name: "http1",
         description: "requests on 32 kept connections of HTTP/1.1",
@@ -56,37 +56,37 @@ pub const LOADS: &[Load] = &[
     },
 ];
 
-pub struct Load {
+pub(super) struct Load {
     pub name: &'static str,
     pub description: &'static str,
     protocol: &'static str,
     options: &'static [&'static str],
 }
 
-pub struct Run {
+pub(super) struct Run {
     pub per_second: f64,
     pub p99_ms: f64,
 }
 
-pub struct H2load(PathBuf);
+pub(super) struct H2load(PathBuf);
 
 impl Load {
-    pub fn keeps_connections(&self) -> bool {
+    pub(super) fn keeps_connections(&self) -> bool {
         !self.options.contains(&CLOSE)
     }
 }
 
 impl H2load {
-    pub fn find() -> Result<H2load, Missing> {
+    pub(super) fn find() -> Result<H2load, Missing> {
         program("h2load", "nghttp2-client").map(H2load)
     }
 
-    pub fn reaches(&self, server: SocketAddr) -> bool {
+    pub(super) fn reaches(&self, server: SocketAddr) -> bool {
         let report = self.report(server, &[]);
         report.is_ok_and(|report| report.contains(" 1 succeeded"))
     }
 
-    pub fn run(&self, load: &Load, server: SocketAddr) -> anyhow::Result<Run> {
+    pub(super) fn run(&self, load: &Load, server: SocketAddr) -> anyhow::Result<Run> {
         let log = tempfile::NamedTempFile::new()?;
         let log_option = format!("--log-file={}", log.path().display());
         let options = [load.options, &[&log_option]].concat();

@@ -8,23 +8,23 @@ use rustix::process::Pid;
 use crate::paths;
 use crate::peer::{ReferenceServer, program};
 
-pub struct Proxy(ReferenceServer);
+pub(crate) struct Proxy(ReferenceServer);
 
 impl Proxy {
     /// `keys` is the folder of the certificate.
-    pub fn nginx(keys: &Path, task: SocketAddr) -> anyhow::Result<Proxy> {
+    pub(crate) fn nginx(keys: &Path, task: SocketAddr) -> anyhow::Result<Proxy> {
         Proxy::nginx_with(keys, task, include_str!("nginx-proxy.conf"))
     }
 
     /// `server` is the rest of the section `server` in its configuration.
-    pub fn nginx_with(keys: &Path, task: SocketAddr, server: &str) -> anyhow::Result<Proxy> {
+    pub(crate) fn nginx_with(keys: &Path, task: SocketAddr, server: &str) -> anyhow::Result<Proxy> {
         let nginx = program("nginx", "nginx")?.display().to_string();
         let command = [&nginx, "-p", ".", "-e", "stderr", "-c"];
         let template = include_str!("nginx.conf").replace("@SERVER@", server);
         Proxy::start(&command, &template, keys, task)
     }
 
-    pub fn haproxy(keys: &Path, task: SocketAddr) -> anyhow::Result<Proxy> {
+    pub(crate) fn haproxy(keys: &Path, task: SocketAddr) -> anyhow::Result<Proxy> {
         let haproxy = program("haproxy", "haproxy")?.display().to_string();
         let unpacked = paths::release(&format!("../peers/usr/lib/{ARCH}-linux-gnu"));
         let libraries = format!("LD_LIBRARY_PATH={}", unpacked.display());
@@ -36,11 +36,11 @@ impl Proxy {
         )
     }
 
-    pub fn address(&self) -> SocketAddr {
+    pub(crate) fn address(&self) -> SocketAddr {
         self.0.address
     }
 
-    pub fn pid(&self) -> Pid {
+    pub(crate) fn pid(&self) -> Pid {
         self.0.pid()
     }
 

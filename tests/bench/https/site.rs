@@ -12,7 +12,7 @@ use crate::figure::{Figure, Unit};
 
 const FILE_BYTES: usize = 1024;
 
-pub fn run() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn run() -> anyhow::Result<Vec<Figure>> {
     let h2load = H2load::find()?;
     let cluster = Cluster::with_managers(1)?;
     let node = &cluster.nodes[0];

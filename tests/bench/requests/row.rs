@@ -2,7 +2,7 @@
 use crate::figure::{Figure, Unit};
 use crate::wrk::Run;
 
-pub struct Row {
+pub(super) struct Row {
     name: &'static str,
     pub case: &'static str,
     /// The published port of the service.
@@ -17,14 +17,14 @@ pub struct Row {
 }
 
 /// The runs of one row. Those with the same index belong to one round.
-pub struct Samples {
+pub(super) struct Samples {
     pub row: &'static Row,
     pub minicloud: Vec<Run>,
     pub peer: Vec<Run>,
     pub hyper: Vec<Run>,
 }
 
-pub const ROWS: &[Row] = &[
+pub(super) const ROWS: &[Row] = &[
     Row {
         name: "p3-1",
         case: "WASI 0.3",
@@ -88,7 +88,7 @@ pub const ROWS: &[Row] = &[
 ];
 
 impl Samples {
-    pub fn figures(&self) -> Vec<Figure> {
+    pub(super) fn figures(&self) -> Vec<Figure> {
         let own = |value: fn(&Run) -> f64| Vec::from_iter(self.minicloud.iter().map(value));
         let ratios = |others: &[Run], value: fn(&Run) -> f64| {
             let rounds = self.minicloud.iter().zip(others);

@@ -10,7 +10,7 @@ use rustix::process::Pid;
 use crate::cluster::{quote, wait_until};
 use crate::peer::{Missing, program};
 
-pub const IMAGE: &str = "busybox:local";
+pub(super) const IMAGE: &str = "busybox:local";
 const NETWORK: &str = "192.0.2";
 
 /// Runs in new namespaces for mounts, processes and the hostname. When it ends, all of its containers end too.
@@ -23,7 +23,7 @@ dockerd --config-file daemon.json --data-root "$PWD/data" --host "unix://$PWD/so
 wait
 "#;
 
-pub struct Engines {
+pub(super) struct Engines {
     folder: tempfile::TempDir,
     /// The name of the cgroups, and of the namespace of the bridge. The other namespaces start with it.
     name: String,
@@ -34,7 +34,7 @@ pub struct Engines {
 
 impl Engines {
     /// The first engine is the manager.
-    pub fn start(count: usize) -> anyhow::Result<Engines> {
+    pub(super) fn start(count: usize) -> anyhow::Result<Engines> {
         let dockerd = program("dockerd", "docker.io")?;
         let busybox = program("busybox", "busybox-static")?;
         let mut engines = Engines {
@@ -63,14 +63,14 @@ impl Engines {
         Ok(engines)
     }
 
-    pub fn docker(&self, index: usize, command: &str) -> anyhow::Result<String> {
+    pub(super) fn docker(&self, index: usize, command: &str) -> anyhow::Result<String> {
         let socket = format!("unix://{}/{index}/socket", self.folder.path().display());
         let mut docker = Command::new(&self.docker);
         docker.env("DOCKER_CONFIG", self.folder.path());
         output(docker.args(["--host", &socket]), command)
     }
 
-    pub fn pids(&self) -> impl Iterator<Item = Pid> {
+    pub(super) fn pids(&self) -> impl Iterator<Item = Pid> {
         self.processes.iter().map(Pid::from_child)
     }
 

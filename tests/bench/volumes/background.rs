@@ -20,7 +20,7 @@ const REPAIRED_BYTES: u64 = 1 << 30;
 const PROBE_INTERVAL: Duration = Duration::from_millis(10);
 
 /// How far the bucket is behind a task that writes all the time.
-pub fn backup() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn backup() -> anyhow::Result<Vec<Figure>> {
     let server = start_s3()?;
     let cluster = Cluster::with_managers(3)?;
     let address = start(&cluster, ("files", PORT, &quote(&guest("test-files"))?), 3)?;
@@ -49,7 +49,7 @@ pub fn backup() -> anyhow::Result<Vec<Figure>> {
 }
 
 /// What the task and the managers notice of a third copy that is made from nothing.
-pub fn repair() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn repair() -> anyhow::Result<Vec<Figure>> {
     let cluster = Cluster::with_managers(3)?;
     let node = &cluster.nodes[0];
     let address = start(&cluster, ("files", PORT, &quote(&guest("test-files"))?), 2)?;

@@ -15,7 +15,7 @@ use super::{COMMITS, seconds};
 type Frame = [u8; FRAME_BYTES];
 const FRAME_BYTES: usize = 4_120;
 
-pub fn commits_per_second(folder: &Path, copies: usize) -> anyhow::Result<f64> {
+pub(super) fn commits_per_second(folder: &Path, copies: usize) -> anyhow::Result<f64> {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
     let own = written_file(folder)?;
 

@@ -13,7 +13,7 @@ const MEASUREMENT: Duration = Duration::from_secs(20);
 
 /// Measures what a thousand volumes with three copies add to the node that uses most. Each has a small
 /// file, and no task.
-pub fn idle() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn idle() -> anyhow::Result<Vec<Figure>> {
     const VOLUMES: usize = 1_000;
     let (cluster, empty) = (Cluster::with_managers(3)?, Cluster::with_managers(3)?);
     let node = &cluster.nodes[0];

@@ -13,7 +13,7 @@ use crate::paths::guest;
 
 const MOVED_BYTES: u64 = 128 << 20;
 
-pub fn pauses() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn pauses() -> anyhow::Result<Vec<Figure>> {
     let cluster = Cluster::with_managers(3)?;
     let files = quote(&guest("test-files"))?;
     let address = start(&cluster, ("files", PORT, &files), 3)?;

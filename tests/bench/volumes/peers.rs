@@ -11,14 +11,14 @@ use crate::postgres::Postgres;
 const READ_BYTES: u64 = 128 << 20;
 const UNSYNCED_COMMITS: u32 = 30_000;
 
-pub fn peers() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn peers() -> anyhow::Result<Vec<Figure>> {
     let cluster = Cluster::with_managers(3)?;
     let mut figures = Vec::from(unsynced_commits(&cluster)?);
     figures.extend(synced_commits(&cluster)?);
     Ok(figures)
 }
 
-pub fn reads() -> anyhow::Result<Vec<Figure>> {
+pub(crate) fn reads() -> anyhow::Result<Vec<Figure>> {
     let (cluster, files) = (Cluster::with_managers(3)?, quote(&guest("test-files"))?);
     let new = start(&cluster, ("files", PORT, &files), 3)?;
     write_large_file(new)?;

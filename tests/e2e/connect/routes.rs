@@ -13,7 +13,7 @@ mod matching;
 mod ports;
 mod proxies;
 mod rules;
-pub mod site;
+pub(crate) mod site;
 mod sticky;
 mod streams;
 mod strip;

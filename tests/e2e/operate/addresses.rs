@@ -10,7 +10,7 @@ use crate::support::{Cluster, Node, guest, http, quote, wait_for, wait_until};
 const PORT: u16 = 8001;
 
 /// Starts a manager, and a node with each of the `roles`. All get the same `flags`.
-pub fn start_cluster(machines: &Machines, roles: &[&str], flags: &str) -> Cluster {
+pub(crate) fn start_cluster(machines: &Machines, roles: &[&str], flags: &str) -> Cluster {
     let cluster = machines.prepare_nodes();
     let first = &cluster.nodes[0];
     first.ok(&format!("init --hostname node1 {flags}"));
@@ -43,7 +43,7 @@ fn wait_for_answer(client: &Namespace, ip: &str, port: u16) {
 
 /// Waits until the manager lists the node as ready at this address.
 #[track_caller]
-pub fn wait_for_address(manager: &Node, hostname: &str, address: &str) {
+pub(crate) fn wait_for_address(manager: &Node, hostname: &str, address: &str) {
     wait_until(&format!("{hostname} is ready at {address}"), || {
         let Some(Value::Array(nodes)) = manager.json("node ls") else {
             return false;

@@ -15,12 +15,13 @@ use crate::support::s3::S3;
 use crate::support::{Cluster, Node, quote, wait_until};
 use crate::watch::why::says;
 
-pub const URL: &str = "s3://backups/data";
+pub(crate) const URL: &str = "s3://backups/data";
 /// With this retention, the node checks the bucket every five seconds.
-pub const START: &str = "volume update --backup s3://backups/data --backup-retention 10s data";
+pub(crate) const START: &str =
+    "volume update --backup s3://backups/data --backup-retention 10s data";
 
 /// Runs a command with the credentials and the passphrase. Returns all its output.
-pub fn run(endpoint: &str, node: &Node, command: &str) -> Result<String, String> {
+pub(crate) fn run(endpoint: &str, node: &Node, command: &str) -> Result<String, String> {
     let file = node.data_dir.with_extension("passphrase");
     fs::write(&file, "sesame\n").unwrap();
     let command = format!("{command} --passphrase-file {}", quote(file));
@@ -34,37 +35,37 @@ pub fn run(endpoint: &str, node: &Node, command: &str) -> Result<String, String>
 }
 
 #[track_caller]
-pub fn fails(result: Result<String, String>, part: &str) {
+pub(crate) fn fails(result: Result<String, String>, part: &str) {
     let error = result.unwrap_err();
     assert!(error.contains(part), "{error}");
 }
 
 /// Writes the file `text` of the volume `data`.
-pub fn write(node: &Node, text: &str) {
+pub(crate) fn write(node: &Node, text: &str) {
     let file = node.data_dir.with_extension("text");
     fs::write(&file, text).unwrap();
     node.ok(&format!("volume cp {} data:text", quote(file)));
 }
 
-pub fn read(node: &Node, volume: &str) -> String {
+pub(crate) fn read(node: &Node, volume: &str) -> String {
     let file = node.data_dir.with_extension("read");
     node.ok(&format!("volume cp {volume}:text {}", quote(&file)));
     fs::read_to_string(file).unwrap()
 }
 
 /// A cluster whose volume `data` has this text.
-pub fn cluster_with(text: &str) -> Cluster {
+pub(crate) fn cluster_with(text: &str) -> Cluster {
     let cluster = Cluster::new();
     cluster.nodes[0].ok("volume create data");
     write(&cluster.nodes[0], text);
     cluster
 }
 
-pub fn backup(node: &Node) -> Value {
+pub(crate) fn backup(node: &Node) -> Value {
     inspect(node)["backup"].clone()
 }
 
-pub fn wait_until_saved(node: &Node) {
+pub(crate) fn wait_until_saved(node: &Node) {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
     wait_until("the bucket has all changes", || {
         backup(node)["saved_at_ms"].as_u64() > Some(now.as_millis() as u64)
@@ -72,20 +73,20 @@ pub fn wait_until_saved(node: &Node) {
 }
 
 /// Sends a request for an object of the bucket.
-pub fn curl(s3: &S3, options: &str, name: &str) -> String {
+pub(crate) fn curl(s3: &S3, options: &str, name: &str) -> String {
     output(&format!(
         "curl -sf --aws-sigv4 aws:amz:us-east-1:s3 -u key:secret {options} {}/backups/{name}",
         s3.endpoint
     ))
 }
 
-pub fn upload(s3: &S3, file: &Path, name: &str) {
+pub(crate) fn upload(s3: &S3, file: &Path, name: &str) {
     let unsigned = "-H x-amz-content-sha256:UNSIGNED-PAYLOAD -H Expect:";
     curl(s3, &format!("{unsigned} -T {}", quote(file)), name);
 }
 
 /// The objects whose names contain this text, in the order of their names.
-pub fn objects(s3: &S3, part: &str) -> Vec<String> {
+pub(crate) fn objects(s3: &S3, part: &str) -> Vec<String> {
     let listing = curl(s3, "", "");
     let keys = listing.split("<Key>").skip(1);
     let names = keys.map(|rest| rest.split('<').next().unwrap().to_owned());

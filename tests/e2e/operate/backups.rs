@@ -14,7 +14,7 @@ use crate::watch::why::says;
 const PASSPHRASE: &str = "correct horse";
 
 /// Writes the passphrase to a file, and returns the option that reads it.
-pub fn passphrase(folder: &Path) -> String {
+pub(crate) fn passphrase(folder: &Path) -> String {
     let file = folder.join("passphrase");
     std::fs::write(&file, format!("{PASSPHRASE}\n")).unwrap();
     format!("--passphrase-file {}", quote(file))

@@ -1,12 +1,12 @@
 //! Volumes with several copies on real nodes: failover, repair, moves and recovery.
 mod bad_disks;
-pub mod client;
+pub(crate) mod client;
 mod events;
 #[cfg(target_os = "linux")]
 mod idle;
 #[cfg(target_os = "linux")]
 mod large;
-pub mod lost_disks;
+pub(crate) mod lost_disks;
 mod replacement;
 
 use std::collections::BTreeMap;
@@ -23,7 +23,7 @@ use crate::support::{Cluster, Node, guest, quote, wait_for, wait_until};
 use client::{LineClient, PORT};
 
 /// Runs the guest `test-files` on a worker, with the volume `data`.
-pub fn start_files(manager: &Node, mount_options: &str) {
+pub(crate) fn start_files(manager: &Node, mount_options: &str) {
     manager.ok(&format!(
         "service create --name files -p {PORT}:{PORT} --constraint node.role==worker \
          --mount source=data,target=/data{mount_options} {}",
@@ -32,19 +32,19 @@ pub fn start_files(manager: &Node, mount_options: &str) {
 }
 
 /// Repeats a command until a task answers.
-pub fn ask(node: &Node, command: &str) -> String {
+pub(crate) fn ask(node: &Node, command: &str) -> String {
     wait_for(command, || {
         LineClient::connect(node).ok()?.ask(command).ok()
     })
 }
 
-pub fn inspect(manager: &Node) -> Value {
+pub(crate) fn inspect(manager: &Node) -> Value {
     let volumes = manager.json("volume inspect data").unwrap();
     volumes.get(0).unwrap_or(&volumes).clone()
 }
 
 /// The state of each copy by the index of its node.
-pub fn copies(manager: &Node) -> BTreeMap<usize, Value> {
+pub(crate) fn copies(manager: &Node) -> BTreeMap<usize, Value> {
     let volume = inspect(manager);
     let by_index = |copy: &Value| {
         let number: usize = copy["node"].as_str().unwrap()["node".len()..]
@@ -61,7 +61,7 @@ pub fn copies(manager: &Node) -> BTreeMap<usize, Value> {
 }
 
 /// Waits until so many copies exist and are in sync. Returns the index of the leading one.
-pub fn wait_for_copies(manager: &Node, count: usize) -> usize {
+pub(crate) fn wait_for_copies(manager: &Node, count: usize) -> usize {
     wait_for("the copies are in sync", || {
         let copies = copies(manager);
         let is_good = |copy: &Value| copy["behind_since_ms"].is_null() && copy["problem"].is_null();
@@ -70,7 +70,7 @@ pub fn wait_for_copies(manager: &Node, count: usize) -> usize {
     })
 }
 
-pub fn volume_files(node: &Node) -> Vec<PathBuf> {
+pub(crate) fn volume_files(node: &Node) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(node.data_dir.join("volumes"))
         .into_iter()
         .flatten();
@@ -146,7 +146,7 @@ fn each_successor_has_exactly_the_files_that_random_calls_have_left() {
     });
 }
 
-pub fn wait_for_successor(manager: &Node, old: usize) -> usize {
+pub(crate) fn wait_for_successor(manager: &Node, old: usize) -> usize {
     wait_for("another copy leads", || {
         let mut copies = copies(manager).into_iter();
         let leader = copies.find(|(_, copy)| copy["state"] == "leading")?.0;

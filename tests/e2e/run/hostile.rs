@@ -108,7 +108,7 @@ fn process(node: &Node) -> PathBuf {
 }
 
 /// The most memory that the node has used so far. It is 0 on other systems than Linux.
-pub fn peak_memory_kib(node: &Node) -> u64 {
+pub(crate) fn peak_memory_kib(node: &Node) -> u64 {
     if !cfg!(target_os = "linux") {
         return 0;
     }

@@ -14,7 +14,7 @@ secrets: {api_key: {file: ./key}}
 const FOREIGN: &str = "is not in your stacks: it belongs to stack 'shop'";
 
 /// Logs in as `shop-ci`, and deploys the stacks `shop` and `shop_staging`.
-pub fn deploy_shop(node: &Node, laptop: &Laptop) {
+pub(crate) fn deploy_shop(node: &Node, laptop: &Laptop) {
     laptop.log_in(node, "--role deployer --stack shop shop-ci");
     laptop.ok(&format!(
         "echo 1 > key; echo {} > compose.yml",
@@ -25,7 +25,7 @@ pub fn deploy_shop(node: &Node, laptop: &Laptop) {
 }
 
 /// `api` is logged in as a deployer of `shop_api`.
-pub fn check_separated(node: &Node, shop: &Laptop, api: &Laptop) {
+pub(crate) fn check_separated(node: &Node, shop: &Laptop, api: &Laptop) {
     let inspect = "minicloud service inspect shop_api_db";
     assert!(!api.ok(inspect).contains("hunter2"));
     assert!(shop.ok(inspect).contains("hunter2"));

@@ -15,18 +15,18 @@ use sha2::{Digest, Sha256};
 
 use crate::support::{Cluster, wait_for};
 
-pub const PORT: u16 = 5000;
+pub(super) const PORT: u16 = 5000;
 const MANIFEST: &str = "application/vnd.oci.image.manifest.v1+json";
 const INDEX: &str = "application/vnd.oci.image.index.v1+json";
 
 /// A node that runs the registry on port 5000.
-pub struct Registry {
+pub(super) struct Registry {
     pub cluster: Cluster,
 }
 
 /// A response of the registry.
 #[derive(Debug)]
-pub struct Response {
+pub(super) struct Response {
     pub status: u16,
     /// The names are in lower case.
     pub headers: Vec<(String, String)>,
@@ -34,7 +34,7 @@ pub struct Response {
 }
 
 impl Registry {
-    pub fn start() -> Registry {
+    pub(super) fn start() -> Registry {
         let registry = Registry {
             cluster: Cluster::new(),
         };
@@ -45,13 +45,13 @@ impl Registry {
         registry
     }
 
-    pub fn address(&self) -> SocketAddr {
+    pub(super) fn address(&self) -> SocketAddr {
         SocketAddr::new(self.cluster.nodes[0].ip, PORT)
     }
 
     /// Sends a request. The test fails if there is no response.
     #[track_caller]
-    pub fn send(
+    pub(super) fn send(
         &self,
         method: &str,
         path: &str,
@@ -63,11 +63,11 @@ impl Registry {
     }
 
     #[track_caller]
-    pub fn get(&self, path: &str) -> Response {
+    pub(super) fn get(&self, path: &str) -> Response {
         self.send("GET", path, &[], b"")
     }
 
-    pub fn try_send(
+    pub(super) fn try_send(
         &self,
         method: &str,
         path: &str,
@@ -81,7 +81,7 @@ impl Registry {
     }
 
     /// Sends a request without its body, which must have this length.
-    pub fn send_head(
+    pub(super) fn send_head(
         &self,
         method: &str,
         path: &str,
@@ -110,7 +110,7 @@ impl Registry {
 
     /// Starts an upload and returns the path of its session.
     #[track_caller]
-    pub fn start_upload(&self, repository: &str) -> String {
+    pub(super) fn start_upload(&self, repository: &str) -> String {
         let path = format!("/v2/{repository}/blobs/uploads/");
         let response = self.send("POST", &path, &[], b"");
         assert_eq!(response.status, 202, "{response:?}");
@@ -119,7 +119,7 @@ impl Registry {
 
     /// Pushes a blob and returns its digest.
     #[track_caller]
-    pub fn push_blob(&self, repository: &str, content: &[u8]) -> String {
+    pub(super) fn push_blob(&self, repository: &str, content: &[u8]) -> String {
         let digest = digest(content);
         let path = format!("{}?digest={digest}", self.start_upload(repository));
         let response = self.send(
@@ -132,7 +132,12 @@ impl Registry {
         digest
     }
 
-    pub fn push_manifest(&self, repository: &str, reference: &str, manifest: &[u8]) -> Response {
+    pub(super) fn push_manifest(
+        &self,
+        repository: &str,
+        reference: &str,
+        manifest: &[u8],
+    ) -> Response {
         self.send(
             "PUT",
             &format!("/v2/{repository}/manifests/{reference}"),
@@ -168,7 +173,7 @@ impl Response {
 
     /// The value of a header. The test fails if it is missing.
     #[track_caller]
-    pub fn header(&self, name: &str) -> String {
+    pub(super) fn header(&self, name: &str) -> String {
         match self.headers.iter().find(|(own, _)| own == name) {
             Some((_, value)) => value.clone(),
             None => panic!("no header {name}: {self:?}"),
@@ -176,17 +181,17 @@ impl Response {
     }
 
     #[track_caller]
-    pub fn json(&self) -> Value {
+    pub(super) fn json(&self) -> Value {
         serde_json::from_slice(&self.body).unwrap_or_else(|error| panic!("{error}: {self:?}"))
     }
 }
 
-pub fn digest(content: &[u8]) -> String {
+pub(super) fn digest(content: &[u8]) -> String {
     digest_text(Sha256::new_with_prefix(content))
 }
 
 /// The digest of everything that was hashed, in the format `sha256:<hexadecimal>`.
-pub fn digest_text(hasher: Sha256) -> String {
+pub(super) fn digest_text(hasher: Sha256) -> String {
     let mut text = String::from("sha256:");
     for byte in hasher.finalize() {
         text.push_str(&format!("{byte:02x}"));
@@ -196,7 +201,12 @@ pub fn digest_text(hasher: Sha256) -> String {
 
 /// A manifest with these layers, which are digests and sizes. `more` contains further fields and
 /// begins with a comma if it is not empty.
-pub fn manifest(config: &str, config_size: usize, layers: &[(&str, usize)], more: &str) -> Vec<u8> {
+pub(super) fn manifest(
+    config: &str,
+    config_size: usize,
+    layers: &[(&str, usize)],
+    more: &str,
+) -> Vec<u8> {
     let layers: Vec<String> = layers
         .iter()
         .map(|(digest, size)| {

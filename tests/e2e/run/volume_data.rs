@@ -30,7 +30,7 @@ fn read(manager: &Node, path: &str) -> String {
 }
 
 /// Runs a shell command line, in which `minicloud` uses this node. Returns its output.
-pub fn shell(node: &Node, line: &str) -> String {
+pub(crate) fn shell(node: &Node, line: &str) -> String {
     let (program, data) = (quote(&node.program), quote(&node.data_dir));
     let folder = quote(node.data_dir.parent().unwrap());
     let script = format!(

@@ -4,7 +4,7 @@ use serde_json::Value;
 use crate::support::{Cluster, Node, deploy_dockercoins, wait_for, wait_until};
 
 /// The number of hashes that the page of DockerCoins reports.
-pub fn hashes(node: &Node) -> Option<u64> {
+pub(crate) fn hashes(node: &Node) -> Option<u64> {
     let (status, body) = node.http(8000, "/json")?;
     if status != 200 {
         return None;
@@ -15,7 +15,7 @@ pub fn hashes(node: &Node) -> Option<u64> {
 
 /// Waits until the number of hashes rises, and returns the number at the start.
 #[track_caller]
-pub fn wait_for_mining(node: &Node) -> u64 {
+pub(crate) fn wait_for_mining(node: &Node) -> u64 {
     let first = wait_for("the page reports the number of hashes", || hashes(node));
     wait_until("the number of hashes rises", || hashes(node) > Some(first));
     first

@@ -53,7 +53,7 @@ fn dockercoins_has_its_known_speeds() {
 
 /// Measures the speed by linear regression over many samples of the page's counter. The counter
 /// rises in steps, so the difference between only two samples would be inaccurate.
-pub fn hashes_per_second(node: &Node) -> f64 {
+pub(crate) fn hashes_per_second(node: &Node) -> f64 {
     wait_for("the page answers", || sample(node));
     std::thread::sleep(SETTLE);
 

@@ -17,7 +17,7 @@ use crate::support::{http, quote, wait_for, wait_until};
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// Takes the answer of DockerCoins to `/json`.
-pub fn shows_coins((_, body): (u16, String)) -> bool {
+pub(crate) fn shows_coins((_, body): (u16, String)) -> bool {
     let figures = serde_json::from_str::<serde_json::Value>(&body);
     figures.is_ok_and(|figures| {
         figures["hashes"]
@@ -27,7 +27,7 @@ pub fn shows_coins((_, body): (u16, String)) -> bool {
 }
 
 /// Adds an archive with this binary to a release, as `cargo xtask dist` does.
-pub fn publish(release: &Path, arch: &str, binary: &Path) {
+pub(crate) fn publish(release: &Path, arch: &str, binary: &Path) {
     let name = format!("minicloud-9.0.0-linux-{arch}");
     let folder = release.join(&name).join("bin");
     fs::create_dir_all(&folder).unwrap();
@@ -42,7 +42,7 @@ pub fn publish(release: &Path, arch: &str, binary: &Path) {
 
 /// Writes a copy of the program that has a higher version of the same length, and returns both.
 /// This needs the development build, because the optimiser splits short texts.
-pub fn newer_program(program: &Path, folder: &Path) -> (PathBuf, String) {
+pub(crate) fn newer_program(program: &Path, folder: &Path) -> (PathBuf, String) {
     let mut parts = Vec::from_iter(VERSION.splitn(3, '.').map(str::to_owned));
     parts[2].replace_range(..1, "9");
     let version = parts.join(".");

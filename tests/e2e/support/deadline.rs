@@ -9,27 +9,27 @@ use std::time::{Duration, Instant};
 /// How often a wait reads the load.
 const LOAD_INTERVAL: Duration = Duration::from_secs(1);
 
-pub struct Deadline {
+pub(crate) struct Deadline {
     remaining: Duration,
     counted_until: Instant,
 }
 
 impl Deadline {
-    pub fn after(timeout: Duration) -> Deadline {
+    pub(crate) fn after(timeout: Duration) -> Deadline {
         Deadline {
             remaining: timeout,
             counted_until: Instant::now(),
         }
     }
 
-    pub fn has_passed(&mut self) -> bool {
+    pub(crate) fn has_passed(&mut self) -> bool {
         let elapsed = std::mem::replace(&mut self.counted_until, Instant::now()).elapsed();
         self.remaining = self.remaining.saturating_sub(elapsed.div_f64(slowdown()));
         self.remaining.is_zero()
     }
 
     /// Like [`Receiver::recv_timeout`].
-    pub fn receive<T>(&mut self, from: &Receiver<T>) -> Result<T, RecvTimeoutError> {
+    pub(crate) fn receive<T>(&mut self, from: &Receiver<T>) -> Result<T, RecvTimeoutError> {
         loop {
             match from.recv_timeout(LOAD_INTERVAL) {
                 Err(RecvTimeoutError::Timeout) if !self.has_passed() => {}

@@ -6,11 +6,11 @@ use std::io::{self, BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
 
 /// The program that this needs, from the Debian package `vde-wirefilter`.
-pub const WIREFILTER: &str = "wirefilter";
+pub(crate) const WIREFILTER: &str = "wirefilter";
 
 /// What happens to a packet, in each direction. Packets keep their order.
 #[derive(Clone, Copy, Default)]
-pub struct Distance {
+pub(crate) struct Distance {
     pub delay_ms: u32,
     /// The delay varies by up to this much, up and down.
     pub jitter_ms: u32,
@@ -18,14 +18,14 @@ pub struct Distance {
 }
 
 /// The distance lasts until this is dropped.
-pub struct Cables(Vec<Child>);
+pub(crate) struct Cables(Vec<Child>);
 
 /// The last number of the address of a machine, and its namespace.
 type Machine<'a> = (u8, &'a str);
 
 impl Distance {
     /// The first machine has the address 10.77.0.1, the second 10.77.0.2, and so on.
-    pub fn between(self, namespaces: &[&str]) -> io::Result<Cables> {
+    pub(crate) fn between(self, namespaces: &[&str]) -> io::Result<Cables> {
         let mut cables = Cables(Vec::new());
         let machines = Vec::from_iter((1..).zip(namespaces.iter().copied()));
         for (index, &left) in machines.iter().enumerate() {
@@ -93,7 +93,7 @@ fn plug(end: &str, (own, namespace): Machine, other: u8) -> io::Result<()> {
     Ok(())
 }
 
-pub fn ip(namespace: &str, line: &str) -> io::Result<()> {
+pub(crate) fn ip(namespace: &str, line: &str) -> io::Result<()> {
     let mut ip = Command::new("ip");
     let output = ip.args(["-n", namespace]).args(line.split(' ')).output()?;
     if !output.status.success() {

@@ -7,14 +7,14 @@ use super::programs::{Background, installed, run, skip};
 /// `host/xtask/src/setup/debian.rs` lists their packages.
 const GEMS: [&str; 3] = ["sinatra", "redis", "nokogiri"];
 
-pub struct GemSource {
+pub(crate) struct GemSource {
     pub url: String,
     _server: Background,
 }
 
 impl GemSource {
     /// Writes the source to a new folder. Returns `None` if the test is skipped.
-    pub fn start(folder: &Path) -> Option<GemSource> {
+    pub(crate) fn start(folder: &Path) -> Option<GemSource> {
         if !installed(&["ruby", "python3"]) {
             return None;
         }

@@ -6,14 +6,14 @@ use super::namespace::{Namespace, in_namespace};
 use super::programs::{Outcome, finish, minicloud};
 use super::{Node, quote};
 
-pub struct Laptop {
+pub(crate) struct Laptop {
     home: tempfile::TempDir,
     namespace: Option<String>,
 }
 
 impl Laptop {
     /// `program` is `minicloud` on its search path.
-    pub fn with_program(program: &Path, namespace: Option<&Namespace>) -> Laptop {
+    pub(crate) fn with_program(program: &Path, namespace: Option<&Namespace>) -> Laptop {
         let home = tempfile::tempdir().unwrap();
         std::fs::create_dir(home.path().join("bin")).unwrap();
         std::os::unix::fs::symlink(program, home.path().join("bin/minicloud")).unwrap();
@@ -21,18 +21,18 @@ impl Laptop {
         Laptop { home, namespace }
     }
 
-    pub fn new(namespace: Option<&Namespace>) -> Laptop {
+    pub(crate) fn new(namespace: Option<&Namespace>) -> Laptop {
         Laptop::with_program(Path::new(&minicloud()), namespace)
     }
 
     /// Creates a user with these flags and this name, and logs in at the manager.
-    pub fn of_user(manager: &Node, user: &str) -> Laptop {
+    pub(crate) fn of_user(manager: &Node, user: &str) -> Laptop {
         let laptop = Laptop::new(None);
         laptop.log_in(manager, user);
         laptop
     }
 
-    pub fn log_in(&self, manager: &Node, user: &str) {
+    pub(crate) fn log_in(&self, manager: &Node, user: &str) {
         let token = manager.ok(&format!("user create -q {user}"));
         self.ok(&format!(
             "echo {} | minicloud login --name cloud - {}",
@@ -41,12 +41,12 @@ impl Laptop {
         ));
     }
 
-    pub fn home(&self) -> &Path {
+    pub(crate) fn home(&self) -> &Path {
         self.home.path()
     }
 
     /// Prepares a line for a shell in the home directory.
-    pub fn command(&self, line: &str) -> Command {
+    pub(crate) fn command(&self, line: &str) -> Command {
         let mut command = match &self.namespace {
             Some(namespace) => in_namespace(namespace, "bash"),
             None => Command::new("bash"),
@@ -72,12 +72,12 @@ impl Laptop {
         command
     }
 
-    pub fn run(&self, line: &str) -> Outcome {
+    pub(crate) fn run(&self, line: &str) -> Outcome {
         finish(self.command(line), b"")
     }
 
     #[track_caller]
-    pub fn ok(&self, line: &str) -> String {
+    pub(crate) fn ok(&self, line: &str) -> String {
         let outcome = self.run(line);
         assert_eq!(outcome.code, Some(0), "{line}: {outcome:?}");
         outcome.out
@@ -85,7 +85,7 @@ impl Laptop {
 
     /// The last line of the errors must contain `reason`.
     #[track_caller]
-    pub fn refused(&self, line: &str, reason: &str) {
+    pub(crate) fn refused(&self, line: &str, reason: &str) {
         let outcome = self.run(line);
         let last = outcome.err.lines().last().unwrap_or_default();
         assert!(

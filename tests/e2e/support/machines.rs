@@ -6,7 +6,7 @@ use super::namespace::Namespace;
 use super::programs::output;
 
 /// The machines of a test.
-pub struct Machines {
+pub(crate) struct Machines {
     /// Contains the switch and the clients.
     pub hub: Namespace,
     /// Each contains one node.
@@ -16,7 +16,7 @@ pub struct Machines {
 impl Machines {
     /// Creates the machines. Returns `None` and skips the test if it cannot create network
     /// namespaces.
-    pub fn new(count: usize) -> Option<Machines> {
+    pub(crate) fn new(count: usize) -> Option<Machines> {
         let hub = Namespace::create("hub")?;
         hub.ip("link add switch type bridge");
         hub.ip("addr add 10.77.0.100/24 dev switch");
@@ -33,7 +33,7 @@ impl Machines {
     }
 
     /// Prepares a node on each machine, but does not start it.
-    pub fn prepare_nodes(&self) -> Cluster {
+    pub(crate) fn prepare_nodes(&self) -> Cluster {
         let mut cluster = Cluster::empty();
         for (number, machine) in (1..).zip(&self.nodes) {
             cluster.add_node();
@@ -45,33 +45,33 @@ impl Machines {
     }
 
     /// The machine of the node with this number, which starts at 1.
-    pub fn machine(&self, number: usize) -> &Namespace {
+    pub(crate) fn machine(&self, number: usize) -> &Namespace {
         &self.nodes[number - 1]
     }
 
     /// Delays and drops the packets between the machines, until the result is dropped.
-    pub fn move_apart(&self, distance: Distance) -> Cables {
+    pub(crate) fn move_apart(&self, distance: Distance) -> Cables {
         let names = Vec::from_iter(self.nodes.iter().map(Namespace::name));
         distance.between(&names).unwrap()
     }
 
     /// Replaces the IPv4 address of a machine, as a new DHCP lease does.
-    pub fn set_address(&self, number: usize, ip: &str) {
+    pub(crate) fn set_address(&self, number: usize, ip: &str) {
         let machine = self.machine(number);
         machine.ip("-4 addr flush dev eth0");
         machine.ip(&format!("addr add {ip}/24 dev eth0"));
     }
 
-    pub fn unplug(&self, number: usize) {
+    pub(crate) fn unplug(&self, number: usize) {
         self.hub.ip(&format!("link set port{number} down"));
     }
 
-    pub fn plug_in(&self, number: usize) {
+    pub(crate) fn plug_in(&self, number: usize) {
         self.hub.ip(&format!("link set port{number} up"));
     }
 
     /// Drops all packets from some machines to another, but not those in the other direction.
-    pub fn cut(&self, from: &[usize], to: usize) {
+    pub(crate) fn cut(&self, from: &[usize], to: usize) {
         if from.is_empty() {
             return;
         }
@@ -80,7 +80,7 @@ impl Machines {
     }
 
     /// Drops this percentage of the packets that the machine receives, chosen at random.
-    pub fn lose_packets(&self, number: usize, percent: u32) {
+    pub(crate) fn lose_packets(&self, number: usize, percent: u32) {
         self.filter(
             number,
             &format!("-A INPUT -m statistic --mode random --probability 0.{percent:02} -j DROP"),
@@ -89,19 +89,19 @@ impl Machines {
 
     /// Drops the packets of more than 1,000 bytes that the machine receives, without a report. An MTU
     /// does not do this reliably, because virtual interfaces pass batches of packets on unchecked.
-    pub fn lose_large_packets(&self, number: usize) {
+    pub(crate) fn lose_large_packets(&self, number: usize) {
         self.filter(number, "-A INPUT -m length --length 1001:65535 -j DROP");
     }
 
     /// Ends the effects of [`Machines::cut`] and of the functions that lose packets.
-    pub fn heal(&self) {
+    pub(crate) fn heal(&self) {
         for number in 1..=self.nodes.len() {
             self.filter(number, "-F INPUT");
         }
     }
 
     /// Runs `iptables` on a machine.
-    pub fn filter(&self, number: usize, rule: &str) {
+    pub(crate) fn filter(&self, number: usize, rule: &str) {
         let machine = self.machine(number).name();
         output(&format!("ip netns exec {machine} iptables --wait {rule}"));
     }

@@ -14,7 +14,7 @@ use super::programs::{installed, output, run_command, skip};
 static NEXT: AtomicU32 = AtomicU32::new(0);
 
 /// A network namespace of this test. It is removed when dropped.
-pub struct Namespace {
+pub(crate) struct Namespace {
     name: String,
 }
 
@@ -22,7 +22,7 @@ impl Namespace {
     /// Creates a namespace whose loopback interface is up.
     ///
     /// Returns `None`, and reports the test as skipped, if that is not possible here.
-    pub fn create(name: &str) -> Option<Namespace> {
+    pub(crate) fn create(name: &str) -> Option<Namespace> {
         if !installed(&["ip"]) {
             return None;
         }
@@ -43,23 +43,23 @@ impl Namespace {
         Some(namespace)
     }
 
-    pub fn name(&self) -> &str {
+    pub(crate) fn name(&self) -> &str {
         &self.name
     }
 
     /// Runs a command of `ip` in this namespace.
     #[track_caller]
-    pub fn ip(&self, command: &str) {
+    pub(crate) fn ip(&self, command: &str) {
         output(&format!("ip -n {} {command}", self.name));
     }
 
     /// Prepares a program to run in this namespace.
-    pub fn command(&self, program: &str) -> Command {
+    pub(crate) fn command(&self, program: &str) -> Command {
         in_namespace(&self.name, program)
     }
 
     /// Calls a function in this namespace. The sockets that it creates stay there.
-    pub fn enter<T: Send>(&self, call: impl FnOnce() -> T + Send) -> T {
+    pub(crate) fn enter<T: Send>(&self, call: impl FnOnce() -> T + Send) -> T {
         let namespace = File::open(Path::new("/run/netns").join(&self.name)).unwrap();
         let inside = || {
             move_into_link_name_space(namespace.as_fd(), None).unwrap();
@@ -73,7 +73,7 @@ impl Namespace {
     }
 
     /// Sets `/etc/resolv.conf` for the programs that start in this namespace from now on.
-    pub fn set_resolver(&self, settings: &str) {
+    pub(crate) fn set_resolver(&self, settings: &str) {
         std::fs::create_dir_all(self.etc()).unwrap();
         std::fs::write(self.etc().join("resolv.conf"), settings).unwrap();
         // Otherwise, the programs might ask systemd-resolved.
@@ -81,7 +81,7 @@ impl Namespace {
     }
 
     /// Sets `/etc/hosts` in the same way.
-    pub fn set_hosts(&self, hosts: &str) {
+    pub(crate) fn set_hosts(&self, hosts: &str) {
         self.set_resolver("");
         std::fs::write(self.etc().join("hosts"), hosts).unwrap();
     }
@@ -101,14 +101,14 @@ impl Drop for Namespace {
 
 /// Runs a test in a namespace that has only a loopback interface. The nodes that it starts cannot
 /// reach other machines or their name servers, even if a guard fails.
-pub fn isolated(test: impl FnOnce() + Send) {
+pub(crate) fn isolated(test: impl FnOnce() + Send) {
     if let Some(namespace) = Namespace::create("isolated") {
         namespace.enter(test);
     }
 }
 
 /// Prepares a program to run in the network namespace with this name.
-pub fn in_namespace(name: &str, program: impl AsRef<OsStr>) -> Command {
+pub(crate) fn in_namespace(name: &str, program: impl AsRef<OsStr>) -> Command {
     let mut command = Command::new("ip");
     command.args(["netns", "exec", name]).arg(program);
     command

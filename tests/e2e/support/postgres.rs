@@ -11,7 +11,7 @@ use super::programs::{in_target, skip};
 /// PostgreSQL refuses to run as root.
 const NOBODY: u32 = 65_534;
 
-pub struct Postgres {
+pub(crate) struct Postgres {
     programs: PathBuf,
     folder: tempfile::TempDir,
     user: Option<u32>,
@@ -19,7 +19,7 @@ pub struct Postgres {
 
 impl Postgres {
     /// `keys` is a folder with `cert.pem` and `key.pem`. Returns `None` if the test must be skipped.
-    pub fn start(ip: IpAddr, keys: &Path, password: &str) -> Option<Postgres> {
+    pub(crate) fn start(ip: IpAddr, keys: &Path, password: &str) -> Option<Postgres> {
         let Some(programs) = programs() else {
             skip("PostgreSQL is not installed: cargo xtask test --full unpacks it");
             return None;

@@ -12,24 +12,24 @@ use super::deadline::Deadline;
 use super::{COMMAND_TIMEOUT, TIMEOUT, wait_for, words};
 
 /// A library that changes the clock of a program. It belongs to Debian's package `faketime`.
-pub const LIBFAKETIME: &str = if cfg!(target_arch = "aarch64") {
+pub(crate) const LIBFAKETIME: &str = if cfg!(target_arch = "aarch64") {
     "/usr/lib/aarch64-linux-gnu/faketime/libfaketimeMT.so.1"
 } else {
     "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1"
 };
 
-pub const DEVELOPMENT_BUILD: &str = env!("CARGO_BIN_EXE_minicloud");
+pub(crate) const DEVELOPMENT_BUILD: &str = env!("CARGO_BIN_EXE_minicloud");
 /// Names another binary for the tests than the development build.
 const PROGRAM_VARIABLE: &str = "MINICLOUD_TEST_PROGRAM";
 
 /// The path of the binary under test.
-pub fn minicloud() -> String {
+pub(crate) fn minicloud() -> String {
     std::env::var(PROGRAM_VARIABLE).unwrap_or_else(|_| DEVELOPMENT_BUILD.into())
 }
 
 /// Whether all of these programs are installed. If not, this reports the test as skipped, and the
 /// test must return.
-pub fn installed(programs: &[&str]) -> bool {
+pub(crate) fn installed(programs: &[&str]) -> bool {
     let mut missing = programs.to_vec();
     missing.retain(|program| !is_in_path(program));
 
@@ -40,12 +40,12 @@ pub fn installed(programs: &[&str]) -> bool {
 }
 
 /// Like [`installed`], for the Go that [`path_with_go`] finds.
-pub fn has_go() -> bool {
+pub(crate) fn has_go() -> bool {
     in_target("go/bin/go").exists() || installed(&["go"])
 }
 
 /// `cargo xtask test` installs Go if the machine has none, or one that is too old.
-pub fn path_with_go() -> String {
+pub(crate) fn path_with_go() -> String {
     let usual = std::env::var("PATH").unwrap_or_default();
     format!("{}:{usual}", in_target("go/bin").display())
 }
@@ -58,7 +58,7 @@ fn is_in_path(program: &str) -> bool {
 /// Reports that this test is skipped, in a line that `cargo xtask test` counts. With `CI=true`, the
 /// test fails instead.
 #[track_caller]
-pub fn skip(reason: &str) {
+pub(crate) fn skip(reason: &str) {
     let is_ci = std::env::var("CI").is_ok_and(|value| value == "true");
     assert!(!is_ci, "no test may be skipped with CI=true: {reason}");
 
@@ -70,7 +70,7 @@ pub fn skip(reason: &str) {
 }
 
 /// A file that `cargo xtask test` installs in the target directory.
-pub fn in_target(path: &str) -> PathBuf {
+pub(crate) fn in_target(path: &str) -> PathBuf {
     let target = Path::new(DEVELOPMENT_BUILD).ancestors().nth(2);
     target
         .expect("the program is in the folder of a profile")
@@ -79,7 +79,7 @@ pub fn in_target(path: &str) -> PathBuf {
 
 /// The exit code and the output of a program.
 #[derive(Debug)]
-pub struct Outcome {
+pub(crate) struct Outcome {
     /// `None` if a signal ended the program.
     pub code: Option<i32>,
     pub out: String,
@@ -88,7 +88,7 @@ pub struct Outcome {
 
 /// Runs a program with these arguments and waits until it ends.
 #[track_caller]
-pub fn run(program: &str, arguments: &[&str]) -> Outcome {
+pub(crate) fn run(program: &str, arguments: &[&str]) -> Outcome {
     let mut command = Command::new(program);
     command.args(arguments);
     finish(command, b"")
@@ -96,13 +96,13 @@ pub fn run(program: &str, arguments: &[&str]) -> Outcome {
 
 /// Runs a command line and waits until it ends.
 #[track_caller]
-pub fn run_command(command: &str) -> Outcome {
+pub(crate) fn run_command(command: &str) -> Outcome {
     run_with_input(command, b"")
 }
 
 /// Runs a command line with this standard input and waits until it ends.
 #[track_caller]
-pub fn run_with_input(command: &str, input: &[u8]) -> Outcome {
+pub(crate) fn run_with_input(command: &str, input: &[u8]) -> Outcome {
     let words = words(command);
     let mut command = Command::new(&words[0]);
     command.args(&words[1..]);
@@ -111,14 +111,14 @@ pub fn run_with_input(command: &str, input: &[u8]) -> Outcome {
 
 /// Runs a command line and returns its standard output. The test fails unless the exit code is 0.
 #[track_caller]
-pub fn output(command: &str) -> String {
+pub(crate) fn output(command: &str) -> String {
     let outcome = run_command(command);
     assert_eq!(outcome.code, Some(0), "{command}: {outcome:?}");
     outcome.out
 }
 
 #[track_caller]
-pub fn finish(mut command: Command, input: &[u8]) -> Outcome {
+pub(crate) fn finish(mut command: Command, input: &[u8]) -> Outcome {
     let mut child = command
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
@@ -141,14 +141,14 @@ pub fn finish(mut command: Command, input: &[u8]) -> Outcome {
 }
 
 /// A program that runs in the background. It is killed when dropped.
-pub struct Background {
+pub(crate) struct Background {
     child: Child,
     lines: Receiver<String>,
 }
 
 impl Background {
     /// Starts the program and reads its standard output line by line.
-    pub fn start(mut command: Command) -> Background {
+    pub(crate) fn start(mut command: Command) -> Background {
         let mut child = command
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
@@ -168,13 +168,13 @@ impl Background {
     }
 
     /// The next line, if the program has already written one.
-    pub fn pending_line(&self) -> Option<String> {
+    pub(crate) fn pending_line(&self) -> Option<String> {
         self.lines.try_recv().ok()
     }
 
     /// Waits for the next line. Returns `None` if the program has closed its output.
     #[track_caller]
-    pub fn next_line(&self) -> Option<String> {
+    pub(crate) fn next_line(&self) -> Option<String> {
         self.next_line_within(TIMEOUT)
     }
 
@@ -189,13 +189,13 @@ impl Background {
 
     /// Waits for the next line that contains `text`. The test fails if the program ends first.
     #[track_caller]
-    pub fn line_with(&self, text: &str) -> String {
+    pub(crate) fn line_with(&self, text: &str) -> String {
         self.find_line(text, TIMEOUT)
     }
 
     /// Like [`Background::line_with`], if a node must compile components first. With an empty cache, that can take minutes.
     #[track_caller]
-    pub fn line_after_compiling(&self, text: &str) -> String {
+    pub(crate) fn line_after_compiling(&self, text: &str) -> String {
         self.find_line(text, COMMAND_TIMEOUT)
     }
 
@@ -210,13 +210,13 @@ impl Background {
     }
 
     /// Sends a signal to the program, but not to its children.
-    pub fn signal(&self, signal: Signal) {
+    pub(crate) fn signal(&self, signal: Signal) {
         kill_process(Pid::from_child(&self.child), signal).expect("the program runs");
     }
 
     /// Waits until the program ends and returns its exit code.
     #[track_caller]
-    pub fn code(&mut self) -> Option<i32> {
+    pub(crate) fn code(&mut self) -> Option<i32> {
         let status = wait_for("the program ends", || {
             self.child.try_wait().expect("the program is our child")
         });
@@ -232,7 +232,7 @@ impl Drop for Background {
 }
 
 /// The processes that any thread of `parent` has started.
-pub fn children(parent: Pid) -> Vec<Pid> {
+pub(crate) fn children(parent: Pid) -> Vec<Pid> {
     let line = format!("PPid:\t{}\n", parent.as_raw_nonzero());
     let mut children = Vec::new();
     for process in std::fs::read_dir("/proc").unwrap().flatten() {

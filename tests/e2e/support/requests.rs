@@ -7,7 +7,7 @@ use std::thread::JoinHandle;
 use super::http;
 
 /// A client that sends one request after the other until it is dropped.
-pub struct Requests {
+pub(crate) struct Requests {
     counters: Arc<Counters>,
     thread: Option<JoinHandle<()>>,
 }
@@ -20,7 +20,7 @@ struct Counters {
 }
 
 impl Requests {
-    pub fn start(address: SocketAddr) -> Requests {
+    pub(crate) fn start(address: SocketAddr) -> Requests {
         let counters = Arc::new(Counters::default());
         let shared = counters.clone();
         let thread = std::thread::spawn(move || {
@@ -38,23 +38,23 @@ impl Requests {
         }
     }
 
-    pub fn answered(&self) -> usize {
+    pub(crate) fn answered(&self) -> usize {
         self.counters.answered.load(Ordering::Relaxed)
     }
 
-    pub fn failed(&self) -> usize {
+    pub(crate) fn failed(&self) -> usize {
         self.counters.failed.load(Ordering::Relaxed)
     }
 
     /// Stops after the current request.
-    pub fn stop(&mut self) {
+    pub(crate) fn stop(&mut self) {
         self.counters.stop.store(true, Ordering::Relaxed);
         if let Some(thread) = self.thread.take() {
             let _ = thread.join();
         }
     }
 
-    pub fn reset_failures(&self) {
+    pub(crate) fn reset_failures(&self) {
         self.counters.failed.store(0, Ordering::Relaxed);
     }
 }

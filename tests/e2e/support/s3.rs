@@ -5,14 +5,14 @@ use super::programs::{Background, in_target, installed, run_command, skip};
 use super::{Cluster, Node, wait_until};
 
 /// It has the bucket `backups`, and keeps its objects in memory.
-pub struct S3 {
+pub(crate) struct S3 {
     pub endpoint: String,
     pub process: Background,
 }
 
 impl S3 {
     /// Returns `None` if the test must be skipped.
-    pub fn start(cluster: &Cluster) -> Option<S3> {
+    pub(crate) fn start(cluster: &Cluster) -> Option<S3> {
         let server = in_target("moto/bin/moto_server");
         if !server.exists() {
             skip("the package moto from PyPI is not installed: cargo xtask test installs it");
@@ -36,12 +36,12 @@ impl S3 {
     }
 
     /// Runs a command of `minicloud` with the settings for this server, and no others.
-    pub fn run(&self, node: &Node, command: &str) -> Output {
+    pub(crate) fn run(&self, node: &Node, command: &str) -> Output {
         S3::run_at(&self.endpoint, node, command)
     }
 
     /// The same, through a proxy on loopback.
-    pub fn run_at(endpoint: &str, node: &Node, command: &str) -> Output {
+    pub(crate) fn run_at(endpoint: &str, node: &Node, command: &str) -> Output {
         node.command(command)
             .env_clear()
             .envs(std::env::vars().filter(|(name, _)| !name.starts_with("AWS_")))

@@ -12,7 +12,7 @@ use super::machines::Machines;
 use super::programs::{Outcome, finish, in_target, installed, output, skip};
 use super::{quote, wait_for, wait_until};
 
-pub struct Servers {
+pub(crate) struct Servers {
     pub servers: Vec<Server>,
     /// It reaches `root@serverN` over SSH, and `shop.example.com` is `server1`. The user `admin` may use sudo.
     pub laptop: Laptop,
@@ -20,7 +20,7 @@ pub struct Servers {
     folder: tempfile::TempDir,
 }
 
-pub struct Server {
+pub(crate) struct Server {
     pub root: PathBuf,
     number: usize,
     namespace: String,
@@ -30,7 +30,7 @@ pub struct Server {
 
 impl Servers {
     /// Returns `None` if the test must be skipped.
-    pub fn start(count: usize, binary: &str) -> Option<Servers> {
+    pub(crate) fn start(count: usize, binary: &str) -> Option<Servers> {
         let debian = in_target("debian-12");
         if !installed(&["systemd-nspawn", "ssh", "ssh-keygen", "strip"]) {
             return None;
@@ -77,7 +77,7 @@ impl Servers {
     }
 
     /// The binary without its symbols.
-    pub fn program(&self) -> PathBuf {
+    pub(crate) fn program(&self) -> PathBuf {
         self.folder.path().join("minicloud")
     }
 }
@@ -126,7 +126,7 @@ impl Server {
         groups
     }
 
-    pub fn boot(&mut self) {
+    pub(crate) fn boot(&mut self) {
         let enter = self
             .control_groups
             .iter()
@@ -157,7 +157,7 @@ impl Server {
     }
 
     /// Limits the memory of the server with its page cache. Returns `false` if the control groups cannot.
-    pub fn limit_memory(&self, bytes: u64) -> bool {
+    pub(crate) fn limit_memory(&self, bytes: u64) -> bool {
         let names = ["memory.limit_in_bytes", "memory.max"];
         let groups = self.control_groups.iter();
         let mut files = groups.flat_map(|group| names.map(|name| group.join(name)));
@@ -165,7 +165,7 @@ impl Server {
     }
 
     /// The number of processes that the kernel has killed for that limit.
-    pub fn memory_kills(&self) -> u64 {
+    pub(crate) fn memory_kills(&self) -> u64 {
         let names = ["memory.oom_control", "memory.events"];
         let groups = self.control_groups.iter();
         let files = groups.flat_map(|group| names.map(|name| group.join(name)));
@@ -177,7 +177,7 @@ impl Server {
     }
 
     /// Ends all processes of the server at once.
-    pub fn pull_plug(&mut self) {
+    pub(crate) fn pull_plug(&mut self) {
         if let Some(init) = self.init() {
             kill_process(init, Signal::KILL).unwrap();
         }
@@ -197,7 +197,7 @@ impl Server {
     }
 
     /// Runs a line of bash as root.
-    pub fn run(&self, line: &str) -> Outcome {
+    pub(crate) fn run(&self, line: &str) -> Outcome {
         let init = self
             .init()
             .expect("the server runs")
@@ -217,7 +217,7 @@ impl Server {
     }
 
     #[track_caller]
-    pub fn ok(&self, line: &str) -> String {
+    pub(crate) fn ok(&self, line: &str) -> String {
         let outcome = self.run(line);
         assert_eq!(
             outcome.code,

@@ -7,14 +7,14 @@ use std::process::{Child, Command, Stdio};
 use super::programs::skip;
 
 /// A small file system. It is unmounted when dropped.
-pub struct SmallDisk(PathBuf);
+pub(crate) struct SmallDisk(PathBuf);
 
 /// The disk works again when this is dropped, or when the test program ends.
-pub struct Frozen(Child);
+pub(crate) struct Frozen(Child);
 
 impl SmallDisk {
     /// Mounts a disk of this size in MiB, in memory. Returns `None` and skips the test if that is not allowed.
-    pub fn mount(folder: &Path, size_mib: u32) -> Option<SmallDisk> {
+    pub(crate) fn mount(folder: &Path, size_mib: u32) -> Option<SmallDisk> {
         std::fs::create_dir_all(folder).unwrap();
         let mounted = Command::new("mount")
             .args(["-t", "tmpfs", "-o", &format!("size={size_mib}m")])
@@ -29,7 +29,7 @@ impl SmallDisk {
     }
 
     /// Like [`SmallDisk::mount`], with ext4 in a file beside the folder.
-    pub fn mount_image(folder: &Path, size_mib: u32) -> Option<SmallDisk> {
+    pub(crate) fn mount_image(folder: &Path, size_mib: u32) -> Option<SmallDisk> {
         std::fs::create_dir_all(folder).unwrap();
         let script = format!(r#"mkfs.ext4 -q "$0.img" {size_mib}m && mount -o loop "$0.img" "$0""#);
         let mounted = Command::new("sh")
@@ -44,7 +44,7 @@ impl SmallDisk {
     }
 
     /// Puts an image into the state that ext4 has after an error of its disk.
-    pub fn fail(&self) {
+    pub(crate) fn fail(&self) {
         let mut mount = Command::new("mount");
         let output = mount.args(["-o", "remount,abort"]).arg(&self.0).output();
         assert!(
@@ -54,7 +54,7 @@ impl SmallDisk {
     }
 
     /// Blocks all writes to an image.
-    pub fn freeze(&self) -> Frozen {
+    pub(crate) fn freeze(&self) -> Frozen {
         assert!(
             is_mounted_at(&self.0),
             "this would freeze the machine's disk"
@@ -71,13 +71,13 @@ impl SmallDisk {
     }
 
     /// Returns the part of the disk that is free, from 0 to 1.
-    pub fn free_share(&self) -> f64 {
+    pub(crate) fn free_share(&self) -> f64 {
         let disk = rustix::fs::statvfs(&self.0).unwrap();
         disk.f_bavail as f64 / disk.f_blocks as f64
     }
 
     /// Fills the disk with one file and returns its path.
-    pub fn fill(&self) -> PathBuf {
+    pub(crate) fn fill(&self) -> PathBuf {
         let path = self.0.join("filler");
         let mut file = std::fs::File::create(&path).unwrap();
         while file.write_all(&[0; 4_096]).is_ok() {}
@@ -85,7 +85,7 @@ impl SmallDisk {
     }
 
     /// Writes a file until only this part of the disk is free, from 0 to 1. Returns its path.
-    pub fn fill_until_free(&self, share: f64) -> PathBuf {
+    pub(crate) fn fill_until_free(&self, share: f64) -> PathBuf {
         let path = self.0.join("filler");
         let mut file = std::fs::File::create(&path).unwrap();
         while self.free_share() > share {
@@ -119,9 +119,9 @@ impl Drop for SmallDisk {
 }
 
 /// The variable for a node on the disk of this machine. No test may depend on how full that is.
-pub const NO_WARNING: (&str, &str) = ("MINICLOUD_DISK_WARNING_MIB", "0");
+pub(crate) const NO_WARNING: (&str, &str) = ("MINICLOUD_DISK_WARNING_MIB", "0");
 
-pub fn is_mounted_at(folder: &Path) -> bool {
+pub(crate) fn is_mounted_at(folder: &Path) -> bool {
     let device = |path: &Path| Some(path.metadata().ok()?.dev());
     device(folder).is_some_and(|own| Some(own) != folder.parent().and_then(device))
 }

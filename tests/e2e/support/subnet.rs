@@ -7,13 +7,13 @@ const CLAIM_PORT: u16 = 23770;
 const ATTEMPTS_MAX: usize = 1000;
 
 /// 127.x.y.0/24, with x from 64 to 191.
-pub struct Subnet {
+pub(crate) struct Subnet {
     octets: [u8; 2],
     _claim: UdpSocket,
 }
 
 impl Subnet {
-    pub fn unused() -> Subnet {
+    pub(crate) fn unused() -> Subnet {
         // A subnet is not reused soon, because a client of its last test may still be running.
         static NEXT: AtomicU32 = AtomicU32::new(0);
         let first = std::process::id().wrapping_mul(64);
@@ -25,7 +25,7 @@ impl Subnet {
             .expect("a loopback subnet is free")
     }
 
-    pub fn address(&self, last_octet: u8) -> IpAddr {
+    pub(crate) fn address(&self, last_octet: u8) -> IpAddr {
         Ipv4Addr::new(127, self.octets[0], self.octets[1], last_octet).into()
     }
 

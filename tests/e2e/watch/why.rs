@@ -12,7 +12,7 @@ const IDLE: &str = "cli2 sleep 3600000";
 
 /// Waits until the answer contains these parts, in this order. Prints it for `--nocapture`.
 #[track_caller]
-pub fn says(node: &Node, name: &str, parts: &[&str]) {
+pub(crate) fn says(node: &Node, name: &str, parts: &[&str]) {
     let began = Instant::now();
     loop {
         let answer = node.ok(&format!("why {name}"));

@@ -4,7 +4,7 @@ use minicloud_node_transport::frame;
 use serde_json::Value;
 
 /// Encodes each line of JSON as a frame. Other lines stay as they are.
-pub fn to_frames(lines: &[u8]) -> Vec<u8> {
+pub(crate) fn to_frames(lines: &[u8]) -> Vec<u8> {
     let mut bytes = Vec::new();
     for line in lines.split(|byte| *byte == b'\n') {
         match serde_json::from_slice::<Value>(line) {
@@ -16,7 +16,7 @@ pub fn to_frames(lines: &[u8]) -> Vec<u8> {
 }
 
 /// Replaces each `placeholder`. An input uses placeholders for values that differ in each run.
-pub fn replace(input: &[u8], placeholder: &str, value: &str) -> Vec<u8> {
+pub(crate) fn replace(input: &[u8], placeholder: &str, value: &str) -> Vec<u8> {
     let mut output = Vec::new();
     let mut rest = input;
     while let Some((first, others)) = rest.split_first() {

@@ -19,7 +19,7 @@ enum Piece {
 }
 
 /// One end of a stream.
-pub struct SimStream {
+pub(super) struct SimStream {
     /// `None` after this end has finished or reset the stream.
     out: Option<mpsc::UnboundedSender<Piece>>,
     input: mpsc::UnboundedReceiver<Piece>,
@@ -31,7 +31,7 @@ pub struct SimStream {
 }
 
 impl SimStream {
-    pub fn pair(
+    pub(super) fn pair(
         net: &Net,
         direction: Direction,
         broken: &watch::Sender<Option<LinkError>>,

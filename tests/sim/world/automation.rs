@@ -51,7 +51,7 @@ pub(super) fn script_tasks(executor: &FakeExecutor) {
 }
 
 impl World {
-    pub async fn automate(&mut self) {
+    pub(crate) async fn automate(&mut self) {
         let manager = self.cluster(0).unwrap();
         let web = manager.read().await.unwrap().services[&SERVICE]
             .spec
@@ -106,7 +106,7 @@ impl World {
     }
 
     /// Proposes a random decision through a random manager, whose state can be old.
-    pub fn steer(&mut self) {
+    pub(crate) fn steer(&mut self) {
         self.check_automation();
         self.visit_sleepers();
 
@@ -284,7 +284,7 @@ impl World {
     }
 
     /// Without faults, a run completes, and each sleeping task answers at any moment and then sleeps again.
-    pub async fn check_automation_at_rest(&mut self) {
+    pub(crate) async fn check_automation_at_rest(&mut self) {
         let (manager, state) = self.any_manager().await.unwrap();
         manager
             .propose(Command::Automate(AutomationCommand::Run { service: JOB }))

@@ -58,7 +58,7 @@ impl DeploymentChores for SlowChores {
 }
 
 /// Does what the API of a node does.
-pub async fn carry_out_deployments(slot: ClusterSlot) {
+pub(crate) async fn carry_out_deployments(slot: ClusterSlot) {
     loop {
         let cluster = slot.filled().await;
         tokio::select! {
@@ -80,7 +80,7 @@ pub(super) fn script_tasks(executor: &FakeExecutor) {
 }
 
 impl World {
-    pub fn deploy(&mut self) {
+    pub(crate) fn deploy(&mut self) {
         self.check_deployments();
         let clusters = self.clusters();
         let Some(via) = clusters
@@ -237,7 +237,7 @@ impl World {
     }
 
     /// Without faults, no deployment was lost, and the next one succeeds without any manual step.
-    pub async fn check_deployments_at_rest(&mut self) {
+    pub(crate) async fn check_deployments_at_rest(&mut self) {
         self.check_deployments();
         let acknowledged = self.deployments.acknowledged.lock().unwrap().clone();
         assert!(

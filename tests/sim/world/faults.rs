@@ -20,7 +20,7 @@ const REPLICAS_MAX: u32 = 8;
 
 impl World {
     /// Causes a random fault or removes faults.
-    pub async fn disturb(&mut self) {
+    pub(crate) async fn disturb(&mut self) {
         let at = self.random.random_range(0..self.machines.len());
         match self.random.random_range(0..19) {
             0..=1 => self.crash(at),
@@ -38,7 +38,7 @@ impl World {
         }
     }
 
-    pub fn crash(&mut self, at: usize) {
+    pub(crate) fn crash(&mut self, at: usize) {
         if self.machines[at].running.is_some() {
             self.machines[at].crash(&self.net);
             self.note(at, "crashes");
@@ -46,7 +46,7 @@ impl World {
     }
 
     /// Starts all machines that are off. Those without a node join the cluster.
-    pub async fn restart_all(&mut self) {
+    pub(crate) async fn restart_all(&mut self) {
         for at in 0..self.machines.len() {
             if self.machines[at].running.is_some() {
                 continue;
@@ -164,7 +164,7 @@ impl World {
     }
 
     /// Blocks everything to a node. The node can still send.
-    pub fn block_incoming(&mut self, at: usize) {
+    pub(crate) fn block_incoming(&mut self, at: usize) {
         let receiver = self.machines[at].address;
         for other in self.others(at) {
             self.net.block(other, receiver);
@@ -193,7 +193,7 @@ impl World {
     }
 
     /// Makes each stream send this number of bytes in a millisecond.
-    pub fn set_bandwidth(&self, bytes_per_ms: u32) {
+    pub(crate) fn set_bandwidth(&self, bytes_per_ms: u32) {
         self.net.set_conditions(Conditions {
             bytes_per_ms,
             ..Conditions::default()
@@ -201,7 +201,7 @@ impl World {
     }
 
     /// Makes packets take between half and twice this time.
-    pub fn set_delay(&self, delay: Duration) {
+    pub(crate) fn set_delay(&self, delay: Duration) {
         self.net.set_conditions(Conditions {
             delay,
             ..Conditions::default()
@@ -209,7 +209,7 @@ impl World {
     }
 
     /// Sets the probability that the machine of a crashed node reports its closed port.
-    pub fn report_closed_ports(&self, rightly: f64) {
+    pub(crate) fn report_closed_ports(&self, rightly: f64) {
         let wrongly = 0.0;
         self.net.set_closed_ports(ClosedPorts { rightly, wrongly });
     }
@@ -231,7 +231,7 @@ impl World {
     }
 
     /// Removes all faults of the network and the disks. Nodes that are down stay down.
-    pub fn heal(&mut self) {
+    pub(crate) fn heal(&mut self) {
         for machine in &self.machines {
             machine.set_disk_full(false);
         }
@@ -249,7 +249,11 @@ pub(super) async fn remove_node(via: &Cluster, node: NodeId) -> Result<(), Propo
     via.propose(remove).await.map(drop)
 }
 
-pub async fn set_role(via: &Cluster, node: NodeId, promote: bool) -> Result<(), ProposeError> {
+pub(crate) async fn set_role(
+    via: &Cluster,
+    node: NodeId,
+    promote: bool,
+) -> Result<(), ProposeError> {
     if !promote {
         return via.demote(node).await.map(drop);
     }

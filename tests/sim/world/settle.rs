@@ -25,7 +25,7 @@ const LATE_CHANGES: Duration = Duration::from_secs(40);
 
 impl World {
     /// Removes all faults, and waits until the nodes agree and run what the state says.
-    pub async fn settle(&mut self) {
+    pub(crate) async fn settle(&mut self) {
         self.heal();
         self.restart_all().await;
         self.finish_requests().await;
@@ -114,7 +114,7 @@ impl World {
         Err(error)
     }
 
-    pub async fn wait_until_settled(&self) {
+    pub(crate) async fn wait_until_settled(&self) {
         let mut reason = String::new();
         let settled = timeout(SETTLE, async {
             while let Err(why) = self.check_settled().await {

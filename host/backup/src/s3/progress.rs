@@ -32,7 +32,7 @@ const LARGE_UPLOAD_SECONDS: u64 = 16;
 
 /// Creates HTTP clients with these limits, and otherwise with the options of the user.
 #[derive(Debug)]
-pub struct Connector(pub Retries);
+pub(super) struct Connector(pub Retries);
 
 impl HttpConnector for Connector {
     fn connect(&self, options: &ClientOptions) -> object_store::Result<HttpClient> {

@@ -20,7 +20,7 @@ const INSTALL_LINES_SHOWN: usize = 15;
 
 impl Adapter {
     /// The tools are in the folder of the adapter.
-    pub fn ensure_tools(&self, job: &Job) -> anyhow::Result<Tools> {
+    pub(crate) fn ensure_tools(&self, job: &Job) -> anyhow::Result<Tools> {
         let source = format!("adapters/{}", self.folder);
         let mut hasher = Sha256::new_with_prefix(env!("CARGO_PKG_VERSION"));
         for (path, content) in embedded::files(&source) {

@@ -16,14 +16,14 @@ const OTHER_COMPRESSIONS: [&[u8]; 3] = [b"BZh", b"\xfd7zXZ", b"\x28\xb5\x2f\xfd"
 const MAGIC: std::ops::Range<usize> = 257..262;
 
 /// What a command of `tar` extracts, and where.
-pub struct Extraction {
+pub(super) struct Extraction {
     /// `None` for standard input.
     pub file: Option<String>,
     pub folder: String,
 }
 
 /// As in Docker, the content decides. The name only counts for a compression that cannot be read.
-pub fn is_archive(name: &str, content: &[u8]) -> bool {
+pub(super) fn is_archive(name: &str, content: &[u8]) -> bool {
     let mut start = Vec::new();
     decompressed(content)
         .take(MAGIC.end as u64)
@@ -33,7 +33,7 @@ pub fn is_archive(name: &str, content: &[u8]) -> bool {
 }
 
 /// A link becomes a copy of its target. Returns the private files, which are left out as those of the project are.
-pub fn unpack(
+pub(super) fn unpack(
     content: &[u8],
     folder: &str,
     tree: &mut Tree,
@@ -107,7 +107,7 @@ pub fn unpack(
 
 impl Extraction {
     /// Returns `None` for any other use of `tar`.
-    pub fn of(program: &Program) -> Option<Extraction> {
+    pub(super) fn of(program: &Program) -> Option<Extraction> {
         let (mut file, mut folder, mut extracts) = (None, program.folder.clone(), false);
         let mut args = program.args[1..].iter().enumerate();
         while let Some((index, arg)) = args.next() {

@@ -24,7 +24,7 @@ const MARKERS: [&str; 3] = ["pyvenv.cfg", "conda-meta", data_dir::NODE];
 /// A larger file is no key, and no copy of a secret.
 const SECRET_BYTES_MAX: u64 = 256 << 10;
 
-pub struct Context {
+pub(crate) struct Context {
     pub tree: Tree,
     /// What Docker would copy too, by its path in the tree.
     pub left_out: BTreeSet<String>,
@@ -39,12 +39,12 @@ pub struct Context {
 
 impl Context {
     /// `folder` is a real path.
-    pub fn read(folder: &Path) -> anyhow::Result<Context> {
+    pub(crate) fn read(folder: &Path) -> anyhow::Result<Context> {
         Context::with(folder, Private::of(folder)?)
     }
 
     /// The same for a Dockerfile of the project. It can have an ignore file of its own, and copy env files.
-    pub fn for_dockerfile(folder: &Path, name: &str) -> anyhow::Result<Context> {
+    pub(crate) fn for_dockerfile(folder: &Path, name: &str) -> anyhow::Result<Context> {
         let mut private = Private::of(folder)?;
         (private.dockerignore).add(&folder.join(format!("{name}.dockerignore")))?;
         let mut context = Context::with(folder, private)?;
@@ -105,13 +105,13 @@ impl Context {
     }
 
     /// Whether `!PATH` in `.dockerignore` brings back a path that is left out.
-    pub fn can_include(&self, inner: &str) -> bool {
+    pub(crate) fn can_include(&self, inner: &str) -> bool {
         let path = on_disk(&self.private.project, inner);
         !path.is_symlink() && !self.private.is_certain(&path)
     }
 
     /// Applies the rules for the project to a file of an archive, by its relative path there.
-    pub fn leaves_out_member(&self, name: &str, content: &[u8]) -> bool {
+    pub(crate) fn leaves_out_member(&self, name: &str, content: &[u8]) -> bool {
         let (private, path) = (&self.private, self.private.project.join(name));
         let mut own = path.ancestors().take_while(|path| *path != private.project);
         let is_usual = own.any(|path| {

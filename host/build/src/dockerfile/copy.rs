@@ -301,7 +301,7 @@ impl Evaluator<'_, '_> {
     }
 }
 
-pub fn matches(tree: &Tree, pattern: &str) -> Vec<String> {
+pub(crate) fn matches(tree: &Tree, pattern: &str) -> Vec<String> {
     if !pattern.contains(['*', '?', '[']) || tree.get(pattern).is_some() {
         return vec![pattern.to_owned()];
     }

@@ -3,7 +3,7 @@
 //! The first line of a stub names its compilation, as that of a script names its interpreter. `providers/go.rs` compiles
 //! those whose stubs are in the last stage, and the engine finds their code by that name.
 mod command;
-pub mod packages;
+pub(crate) mod packages;
 mod tasks;
 #[cfg(test)]
 mod tests;
@@ -16,7 +16,7 @@ use super::Evaluator;
 use super::tools::Place;
 use crate::programs::sandbox::Files;
 use crate::programs::tree::{Entry, Tree};
-pub use command::variables_of;
+pub(crate) use command::variables_of;
 use command::{Build, Command, Verb};
 use packages::Target;
 
@@ -24,23 +24,23 @@ const NAME_PREFIX: &str = "go-program-";
 const CHECKS: &str = "these commands of Go change no image, so they are skipped";
 
 /// One program.
-pub struct Compilation {
+pub(crate) struct Compilation {
     pub target: Target,
     pub build: Build,
     /// The files of its stage at that line.
     pub tree: Tree,
 }
 
-pub fn name_of(index: usize) -> String {
+pub(crate) fn name_of(index: usize) -> String {
     format!("{NAME_PREFIX}{index}")
 }
 
-pub fn is_known(name: &str) -> bool {
+pub(crate) fn is_known(name: &str) -> bool {
     name == "go" || name.starts_with(NAME_PREFIX)
 }
 
 /// Returns the index of the compilation of each stub, by its path.
-pub fn stubs(tree: &Tree) -> BTreeMap<String, usize> {
+pub(crate) fn stubs(tree: &Tree) -> BTreeMap<String, usize> {
     let index = |entry: &Entry| match entry {
         Entry::Memory(content) => {
             let line = content
@@ -56,7 +56,7 @@ pub fn stubs(tree: &Tree) -> BTreeMap<String, usize> {
 
 impl super::Recipe {
     /// The compilations that the image needs, by their indexes.
-    pub fn compiled(&self) -> BTreeMap<usize, &Compilation> {
+    pub(crate) fn compiled(&self) -> BTreeMap<usize, &Compilation> {
         let indexes = BTreeSet::from_iter(stubs(&self.stage.files.tree).into_values());
         let all = self.compilations.iter().enumerate();
         all.filter(|(index, _)| indexes.contains(index)).collect()

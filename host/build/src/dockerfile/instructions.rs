@@ -18,7 +18,7 @@ const PLATFORM: [(&str, &str); 5] = [
     ("TARGETOS", "linux"),
     ("TARGETVARIANT", ""),
 ];
-pub const NO_EFFECT: &str = "a task has no system packages, so these are skipped";
+pub(super) const NO_EFFECT: &str = "a task has no system packages, so these are skipped";
 
 type Variables = BTreeMap<String, String>;
 

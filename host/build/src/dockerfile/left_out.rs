@@ -30,7 +30,7 @@ const BUNDLERS: [&str; 6] = ["astro", "next", "nuxt", "svelte", "vite", "webpack
 
 /// Why a file of the project is left out.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Kind {
+pub(super) enum Kind {
     /// A private key that no service receives as a secret.
     Key,
     /// A `node_modules` that an installation replaces.

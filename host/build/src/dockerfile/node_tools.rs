@@ -9,7 +9,7 @@ const HARMFUL_KEYS: &str =
     "configdependencies git global globalpnpmfile location nodeoptions plugins scriptshell";
 
 /// Whether a command of npm or its relatives only installs the packages of a project, or runs one of its scripts.
-pub fn is_inside_project(tool: &str, words: &[&str]) -> bool {
+pub(super) fn is_inside_project(tool: &str, words: &[&str]) -> bool {
     const OPTIONS: &str = "-P --force --frozen-lockfile --ignore-scripts --immutable --include=dev --legacy-peer-deps \
         --no-audit --no-cache --no-fund --no-optional --no-progress --no-update-notifier --non-interactive --omit=dev \
         --omit=optional --only=development --only=prod --only=production --save --prefer-offline --prod \
@@ -42,7 +42,7 @@ pub fn is_inside_project(tool: &str, words: &[&str]) -> bool {
 }
 
 /// Whether the arguments of `npm install` only ask for tools that this machine, the project or a task has.
-pub fn installs_only_tools(words: &[&str]) -> bool {
+pub(super) fn installs_only_tools(words: &[&str]) -> bool {
     const TOOLS: &str =
         "@nestjs/cli corepack cross-env nodemon npm pm2 pnpm ts-node tsx typescript yarn";
     let (options, packages): (Vec<&str>, Vec<&str>) =
@@ -57,7 +57,7 @@ pub fn installs_only_tools(words: &[&str]) -> bool {
 }
 
 /// Gives a command of Yarn or pnpm the form that [`is_inside_project`] knows.
-pub fn spell_out(program: &mut Program, tree: &Tree) {
+pub(super) fn spell_out(program: &mut Program, tree: &Tree) {
     let args = &mut program.args;
     if args[0] != "yarn" && args[0] != "pnpm" {
         return;
@@ -81,7 +81,7 @@ pub fn spell_out(program: &mut Program, tree: &Tree) {
 }
 
 /// Turns `npm --prefix FOLDER` into a command in that folder of the stage.
-pub fn resolve_prefix(program: &mut Program) {
+pub(super) fn resolve_prefix(program: &mut Program) {
     let position = program.args.iter().position(|arg| arg == "--prefix");
     if let Some(index) =
         position.filter(|index| program.args[0] == "npm" && index + 1 < program.args.len())
@@ -92,7 +92,7 @@ pub fn resolve_prefix(program: &mut Program) {
 }
 
 /// Returns the file and the key of a setting with which a tool in `folder` would leave the stage.
-pub fn harmful_setting(tree: &Tree, mut folder: &str) -> Option<(String, String)> {
+pub(super) fn harmful_setting(tree: &Tree, mut folder: &str) -> Option<(String, String)> {
     loop {
         for file in SETTINGS_FILES.map(|name| path::resolve(folder, name)) {
             let text = tree.text(&file).unwrap_or_default();

@@ -4,7 +4,7 @@ use minicloud_shell::{Program, path};
 use crate::programs::tree::{Entry, Tree};
 
 /// Returns false for a command that it does not understand.
-pub fn apply(program: &Program, tree: &mut Tree) -> bool {
+pub(super) fn apply(program: &Program, tree: &mut Tree) -> bool {
     let words = program.args.iter().map(String::as_str);
     let (options, words): (Vec<_>, Vec<_>) = words
         .skip_while(|it| *it != "config")

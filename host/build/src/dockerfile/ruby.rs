@@ -9,9 +9,9 @@ use crate::programs::sandbox::Files;
 use crate::programs::tree::{Entry, Tree};
 
 /// The version that the adapter contains.
-pub const VERSION: &str = "4.0";
+pub(crate) const VERSION: &str = "4.0";
 /// Where the image `ruby` keeps gems. Later stages copy this folder.
-pub const GEM_HOME: &str = "/usr/local/bundle";
+pub(crate) const GEM_HOME: &str = "/usr/local/bundle";
 /// A Gemfile or a gemspec may read the files whose names contain one of these.
 const MANIFESTS: [&str; 7] = [
     "Gemfile", "gems.", ".gem", ".rb", "version", "VERSION", "README",
@@ -19,7 +19,7 @@ const MANIFESTS: [&str; 7] = [
 
 /// A command that installs gems, or changes the settings for that.
 #[derive(Clone, Serialize)]
-pub struct Install {
+pub(crate) struct Install {
     pub args: Vec<String>,
     pub folder: String,
     pub env: BTreeMap<String, String>,
@@ -30,7 +30,7 @@ pub struct Install {
     pub manifests: Tree,
 }
 
-pub fn is_known(name: &str) -> bool {
+pub(crate) fn is_known(name: &str) -> bool {
     matches!(name, "bundle" | "bundler" | "gem" | "rake" | "ruby")
 }
 

@@ -26,7 +26,7 @@ const USUAL_FOLDERS: [&str; 13] = [
     "/var/log",
 ];
 /// The version that the adapter contains.
-pub const PYTHON_VERSION: &str = "3.14";
+pub(crate) const PYTHON_VERSION: &str = "3.14";
 const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 const SYSTEMS: &str = "almalinux alpine amazonlinux busybox centos debian fedora glibc-dynamic rockylinux scratch \
     ubi-micro ubi-minimal ubuntu wolfi-base";
@@ -40,7 +40,7 @@ const MINIMAL_SYSTEMS: [&str; 4] = [
 const HOME_OF_DISTROLESS: &str = "/home/nonroot";
 
 #[derive(Clone, Default)]
-pub struct Stage {
+pub(crate) struct Stage {
     pub index: usize,
     pub base: Base,
     /// The image after `FROM`, and the line of that.
@@ -69,7 +69,7 @@ pub struct Stage {
 
 /// What the name of a base image says about it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Base {
+pub(crate) enum Base {
     Python,
     Node,
     Go,
@@ -83,7 +83,7 @@ pub enum Base {
 
 /// A `HEALTHCHECK`, in the form of a compose file.
 #[derive(Clone, Debug, Default)]
-pub struct Health {
+pub(crate) struct Health {
     pub test: Vec<String>,
     /// Such as `interval`, with their values.
     pub options: BTreeMap<String, String>,
@@ -92,7 +92,7 @@ pub struct Health {
 
 impl Stage {
     /// Whether the base image is one whose settings and files are known. Any other only has a similar name.
-    pub fn has_known_base(&self) -> bool {
+    pub(crate) fn has_known_base(&self) -> bool {
         let image = self.image.0.split('@').next().unwrap_or_default();
         let (owner, last) = image.rsplit_once('/').unwrap_or(("", image));
         let name = last.split(':').next().unwrap_or(last);
@@ -109,7 +109,7 @@ impl Stage {
         }
     }
 
-    pub fn of_image(image: &str, line: usize) -> Stage {
+    pub(crate) fn of_image(image: &str, line: usize) -> Stage {
         let last = image
             .split('@')
             .next()
@@ -187,7 +187,7 @@ impl Stage {
     }
 
     /// Gives the stage the `sh` of Debian, if its image has that.
-    pub fn with_own_shell(mut self) -> Stage {
+    pub(crate) fn with_own_shell(mut self) -> Stage {
         let image = &self.image.0;
         let is_debian = match self.base {
             Base::Python | Base::Node | Base::Go | Base::Ruby => !image.contains("alpine"),
@@ -201,7 +201,7 @@ impl Stage {
         self
     }
 
-    pub fn inherited(&self) -> Stage {
+    pub(crate) fn inherited(&self) -> Stage {
         Stage {
             has_command: false,
             ..self.clone()
@@ -209,13 +209,13 @@ impl Stage {
     }
 
     /// What an instruction sees. As in BuildKit, the later of `ARG` and `ENV` decides.
-    pub fn variables(&self) -> BTreeMap<String, String> {
+    pub(crate) fn variables(&self) -> BTreeMap<String, String> {
         let env = self.process.env.clone().into_iter();
         env.chain(self.args.clone()).collect()
     }
 
     /// The env files that no mount hides: each path in the task, with the file of this machine.
-    pub fn env_files(&self, start: &Start) -> BTreeMap<String, PathBuf> {
+    pub(crate) fn env_files(&self, start: &Start) -> BTreeMap<String, PathBuf> {
         let mut files = BTreeMap::new();
         for (name, entry) in self.files.tree.below("/") {
             let target = path::resolve("/", name);
@@ -231,7 +231,7 @@ impl Stage {
     }
 
     /// The version of Python that the tag of the base image names, such as `3.11`.
-    pub fn python_version(&self) -> Option<String> {
+    pub(crate) fn python_version(&self) -> Option<String> {
         let tag = self.image.0.split('@').next()?.rsplit_once(':')?.1;
         let tag = tag.split_once("python").map_or(tag, |(_, version)| version);
         let mut numbers = tag.split(|c: char| !c.is_ascii_digit());

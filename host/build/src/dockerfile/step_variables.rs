@@ -25,14 +25,14 @@ const HARMLESS: &str = "NPM_CONFIG_REGISTRY NPM_CONFIG_@* NPM_CONFIG_//* NPM_CON
 
 /// Which variables of this machine a step receives.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Inheritance {
+pub(crate) enum Inheritance {
     ForTools,
     /// Also each argument of the build, for a project without a Dockerfile.
     All,
 }
 
 /// Returns the variables, and the names of those of the stage that are left out.
-pub fn of_step(
+pub(crate) fn of_step(
     of_stage: &BTreeMap<String, String>,
     inheritance: Inheritance,
     args: &BTreeMap<String, String>,

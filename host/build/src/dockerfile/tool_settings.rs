@@ -16,7 +16,7 @@ const VARIABLE_PREFIXES: [(&str, &str); 3] = [
 const YARN_VERSION: &str = "YARN_VERSION";
 
 /// Returns the obstacles of `TOOL config WORDS`, or of `go env -w WORDS`. `None` if the command is not understood.
-pub fn of_command(tool: &str, words: &[&str]) -> Option<Vec<Obstacle>> {
+pub(super) fn of_command(tool: &str, words: &[&str]) -> Option<Vec<Obstacle>> {
     let mut operands = words.to_vec();
     operands.retain(|word| !word.starts_with('-'));
 
@@ -41,7 +41,7 @@ pub fn of_command(tool: &str, words: &[&str]) -> Option<Vec<Obstacle>> {
 }
 
 /// Returns the obstacle for a variable that a step does not receive, if that changes a setting.
-pub fn of_dropped_variable(name: &str, value: &str) -> Option<Obstacle> {
+pub(super) fn of_dropped_variable(name: &str, value: &str) -> Option<Obstacle> {
     if name == YARN_VERSION {
         return None;
     }

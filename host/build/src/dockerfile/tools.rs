@@ -41,7 +41,7 @@ const INSTALLER_VARIABLES: [&str; 7] = [
     "XDG_CONFIG_HOME",
 ];
 
-pub enum Use {
+pub(crate) enum Use {
     /// It concerns the system of a container.
     System,
     /// It would change the settings of a tool, which are those of this machine. It has no effect but these obstacles.
@@ -63,13 +63,13 @@ pub enum Use {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Place {
+pub(crate) enum Place {
     WebAssembly,
     Machine,
 }
 
 /// Runs the steps of a build, and changes the files of their stage.
-pub trait Runner {
+pub(crate) trait Runner {
     fn run(
         &mut self,
         place: Place,
@@ -81,7 +81,7 @@ pub trait Runner {
 
 /// A command that installs packages of Python.
 #[derive(Clone)]
-pub struct Install {
+pub(crate) struct Install {
     pub tool: &'static str,
     /// The program whose settings apply. It differs from the tool for `uv pip install`.
     pub program: &'static str,
@@ -93,7 +93,12 @@ pub struct Install {
 }
 
 impl Install {
-    pub fn new(tool: &'static str, args: Vec<String>, program: &Program, tree: &Tree) -> Install {
+    pub(crate) fn new(
+        tool: &'static str,
+        args: Vec<String>,
+        program: &Program,
+        tree: &Tree,
+    ) -> Install {
         let (folder, mut env) = (&program.folder, program.env.clone());
         env.retain(|name, _| INSTALLER_VARIABLES.iter().any(|it| name.starts_with(it)));
         let settings = env
@@ -136,18 +141,18 @@ impl fmt::Display for Place {
     }
 }
 
-pub fn is_known(name: &str) -> bool {
+pub(crate) fn is_known(name: &str) -> bool {
     [SYSTEM, INSTALLERS, PYTHON_STEPS, NODE_TOOLS, DOWNLOADERS]
         .iter()
         .any(|list| has(list, name))
 }
 
 /// Whether an image can do without the file of a program.
-pub fn is_supplied(name: &str) -> bool {
+pub(crate) fn is_supplied(name: &str) -> bool {
     has(INSTALLERS, name) || has(SUPPLIED, name)
 }
 
-pub fn is_installer_script(url: &str) -> bool {
+pub(crate) fn is_installer_script(url: &str) -> bool {
     INSTALLER_SCRIPTS.iter().any(|start| {
         let rest = url.strip_prefix(start);
         rest.is_some_and(|rest| {
@@ -165,7 +170,7 @@ fn without_version(name: &str) -> &str {
     name.trim_end_matches(|c: char| c.is_ascii_digit() || c == '.')
 }
 
-pub fn classify(args: &[String]) -> Use {
+pub(crate) fn classify(args: &[String]) -> Use {
     let mut words = Vec::from_iter(args.iter().map(String::as_str));
     words[0] = without_version(words[0]);
     let owned = |words: &[&str]| Vec::from_iter(words.iter().map(|word| (*word).to_owned()));

@@ -4,7 +4,7 @@
 use super::{Base, Stage};
 use crate::programs::tree::{Entry, Tree};
 
-pub const ROOT_HOME: &str = "/root";
+pub(super) const ROOT_HOME: &str = "/root";
 const PASSWD: &str = "/etc/passwd";
 /// The number of the first user that is not for the system.
 const FIRST_ID: usize = 1000;
@@ -20,7 +20,7 @@ struct User {
 
 impl Stage {
     /// `user` is `NAME[:GROUP]` or `ID[:GROUP]`. Returns `None` for an unknown name.
-    pub fn home_of(&self, user: &str) -> Option<String> {
+    pub(crate) fn home_of(&self, user: &str) -> Option<String> {
         let user = user.split(':').next().filter(|it| !it.is_empty());
         let user = user.unwrap_or("root");
         let mut known = read(&self.files.tree).into_iter().chain(self.of_base());
@@ -52,7 +52,7 @@ impl Stage {
 }
 
 /// Applies a command that creates or changes a user. Returns whether it was one.
-pub fn apply(args: &[String], tree: &mut Tree) -> bool {
+pub(super) fn apply(args: &[String], tree: &mut Tree) -> bool {
     let program = args[0].as_str();
     if !matches!(program, "adduser" | "useradd" | "usermod") {
         return false;

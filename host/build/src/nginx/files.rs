@@ -13,7 +13,7 @@ use crate::dockerfile::matches;
 use crate::programs::tree::{Entry, Tree};
 
 const MAIN_FILE: &str = "/etc/nginx/nginx.conf";
-pub const TEMPLATES: &str = "/etc/nginx/templates";
+pub(super) const TEMPLATES: &str = "/etc/nginx/templates";
 const SERVERS: &str = "/etc/nginx/conf.d";
 /// The maximum number of files. One can include itself.
 const NGINX_FILES_MAX: usize = 256;
@@ -23,7 +23,7 @@ static VARIABLE: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 /// The directives, in which the content of each included file has replaced its `include`.
-pub struct Configuration {
+pub(crate) struct Configuration {
     pub directives: Vec<Directive>,
     /// The paths and patterns that nginx has looked at.
     pub sources: BTreeSet<String>,
@@ -34,7 +34,7 @@ pub struct Configuration {
 }
 
 /// Adds files with the same effect as those of the official image, so that instructions can change or remove them.
-pub fn add_files_of_image(image: &str, tree: &mut Tree) {
+pub(crate) fn add_files_of_image(image: &str, tree: &mut Tree) {
     let port = if image.contains("unprivileged") {
         8080
     } else {
@@ -51,7 +51,7 @@ pub fn add_files_of_image(image: &str, tree: &mut Tree) {
 }
 
 /// Whether both trees have the same text in each file below `/etc/nginx`.
-pub fn is_configured_alike(one: &Tree, other: &Tree) -> bool {
+pub(crate) fn is_configured_alike(one: &Tree, other: &Tree) -> bool {
     let texts = |tree: &Tree| {
         let files = tree.below("/etc/nginx");
         Vec::from_iter(files.map(|(name, entry)| (name.to_owned(), entry.content().ok())))
@@ -74,7 +74,7 @@ fn default_server(port: u16) -> String {
 
 impl Configuration {
     /// `main` and `globals` are the options `-c` and `-g`. `env` is `None` if the entry script does not run.
-    pub fn read(
+    pub(crate) fn read(
         mut tree: Tree,
         main: Option<&str>,
         globals: &str,
@@ -103,7 +103,7 @@ impl Configuration {
     }
 
     /// Whether the directive comes from the image, and not from the project.
-    pub fn is_of_image(&self, directive: &Directive) -> bool {
+    pub(crate) fn is_of_image(&self, directive: &Directive) -> bool {
         let file = directive.at.rsplit_once(':').map_or("", |(file, _)| file);
         self.unchanged.contains(file)
     }

@@ -20,7 +20,7 @@ const HEADERS_OF_NODE: [&str; 8] = [
 const DAY_SECONDS: u64 = 86_400;
 
 #[derive(Clone)]
-pub struct Settings {
+pub(super) struct Settings {
     pub root: String,
     pub location: Location,
 }
@@ -40,7 +40,7 @@ impl Default for Settings {
 
 impl Settings {
     /// The settings inside a block. If it has any directive of a list, it inherits none of that list.
-    pub fn within(&self, block: &Directive, judge: &mut Judge<'_>) -> Settings {
+    pub(super) fn within(&self, block: &Directive, judge: &mut Judge<'_>) -> Settings {
         let mut inner = self.clone();
         let (location, has) = (&mut inner.location, |name| {
             block.children(name).next().is_some()
@@ -124,7 +124,7 @@ impl Settings {
     }
 }
 
-pub fn pattern(location: &Directive, judge: &mut Judge<'_>) -> Option<Pattern> {
+pub(super) fn pattern(location: &Directive, judge: &mut Judge<'_>) -> Option<Pattern> {
     // The modifier needs no blank after it.
     let written = location.args.concat();
     let after = |modifier: &str| written.strip_prefix(modifier).map(str::to_owned);

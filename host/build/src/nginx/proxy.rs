@@ -25,7 +25,7 @@ impl Proxy {
     }
 }
 
-pub fn of(directives: &[Directive]) -> Proxy {
+pub(crate) fn of(directives: &[Directive]) -> Proxy {
     let mut all = Vec::new();
     flatten(directives, None, &mut all);
     let named = |name: &'static str| all.iter().map(|it| it.0).filter(move |it| it.name == name);

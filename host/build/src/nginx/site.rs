@@ -19,7 +19,7 @@ const HARMLESS_LISTEN: [&str; 6] = [
     "reuseport",
 ];
 
-pub struct Site {
+pub(crate) struct Site {
     pub port: u16,
     /// The folder of the stage that has the files.
     pub root: String,
@@ -35,7 +35,7 @@ pub(super) struct Judge<'a> {
 }
 
 /// Returns `None` if there is no server.
-pub fn translate(
+pub(crate) fn translate(
     configuration: &Configuration,
     tree: &Tree,
     findings: &mut Findings,

@@ -16,7 +16,7 @@ use anyhow::bail;
 const NGINX_BLOCK_DEPTH_MAX: usize = 32;
 
 #[derive(Clone, Debug)]
-pub struct Directive {
+pub(crate) struct Directive {
     pub name: String,
     pub args: Vec<String>,
     pub block: Vec<Directive>,
@@ -36,7 +36,7 @@ struct Parser<'a> {
     line: usize,
 }
 
-pub fn parse(file: &str, text: &str) -> anyhow::Result<Vec<Directive>> {
+pub(super) fn parse(file: &str, text: &str) -> anyhow::Result<Vec<Directive>> {
     let chars = text.chars().peekable();
     let mut parser = Parser {
         file,
@@ -47,12 +47,12 @@ pub fn parse(file: &str, text: &str) -> anyhow::Result<Vec<Directive>> {
 }
 
 impl Directive {
-    pub fn args(&self) -> Vec<&str> {
+    pub(crate) fn args(&self) -> Vec<&str> {
         self.args.iter().map(String::as_str).collect()
     }
 
     /// The directives with this name in its block.
-    pub fn children<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a Directive> {
+    pub(crate) fn children<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a Directive> {
         self.block.iter().filter(move |child| child.name == name)
     }
 }

@@ -11,7 +11,7 @@ use minicloud_node_base::text_file;
 
 struct Disk;
 
-pub fn private_paths(project: &Path) -> anyhow::Result<Vec<PrivatePath>> {
+pub(super) fn private_paths(project: &Path) -> anyhow::Result<Vec<PrivatePath>> {
     let variables = std::env::vars_os()
         .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)));
     let request = Request {

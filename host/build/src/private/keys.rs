@@ -20,7 +20,7 @@ static KEY: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(&format!("(?s-u){}", forms.join("|"))).expect("the expression is valid")
 });
 
-pub fn is_key(path: &Path, content: &[u8]) -> bool {
+pub(super) fn is_key(path: &Path, content: &[u8]) -> bool {
     let extension = path.extension().unwrap_or_default();
     STORES.iter().any(|end| extension.eq_ignore_ascii_case(end))
         || content.len() <= KEY_FILE_BYTES_MAX && KEY.is_match(content)

@@ -17,7 +17,7 @@ const VARIABLES: [(&str, &str); 2] = [("PORT", "80"), ("FORWARDED_ALLOW_IPS", "*
 
 /// What the line `web` means for the command that the build has found.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Web {
+pub(crate) enum Web {
     /// The settings of the project name another application.
     Ignored,
     /// It replaces that command.
@@ -25,7 +25,7 @@ pub enum Web {
 }
 
 /// Adds the findings about the command that the service runs. `is_added` says whether the image has a file.
-pub fn choose_command(
+pub(crate) fn choose_command(
     plan: &mut Plan,
     mut process: Process,
     web: Web,
@@ -55,7 +55,11 @@ pub fn choose_command(
     Ok(process)
 }
 
-pub fn read(folder: &Path, process: &mut Process, findings: &mut Findings) -> anyhow::Result<()> {
+pub(crate) fn read(
+    folder: &Path,
+    process: &mut Process,
+    findings: &mut Findings,
+) -> anyhow::Result<()> {
     let path = folder.join("Procfile");
     if !path.is_file() {
         return Ok(());

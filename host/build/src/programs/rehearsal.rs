@@ -13,7 +13,7 @@ use crate::Findings;
 /// The exit code of the shell for a script that does not exist.
 const NOT_FOUND: u8 = 127;
 
-pub struct Rehearsal<'a> {
+pub(crate) struct Rehearsal<'a> {
     process: &'a Process,
     pub findings: Findings,
     pub started: Vec<Program>,
@@ -23,7 +23,7 @@ pub struct Rehearsal<'a> {
     ports: Ports,
 }
 
-pub fn rehearse<'a>(
+pub(crate) fn rehearse<'a>(
     process: &'a Process,
     mut files: Files,
     service: Option<&Start>,

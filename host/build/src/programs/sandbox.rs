@@ -9,7 +9,7 @@ use minicloud_shell::{FileKind, Outcome, Package, Program, Refusal, System, Targ
 use super::tree::{Entry, Tree};
 
 /// The maximum number of commands of one script.
-pub const SCRIPT_COMMANDS_MAX: usize = 20_000;
+pub(crate) const SCRIPT_COMMANDS_MAX: usize = 20_000;
 /// The maximum size of what one script writes to files.
 const SCRIPT_WRITTEN_BYTES_MAX: usize = 256 << 20;
 /// So much of the end of standard error is kept.
@@ -20,7 +20,7 @@ const SYSTEM_FOLDERS: [&str; 8] = [
 ];
 
 /// Runs the programs that a script starts.
-pub trait Programs {
+pub(crate) trait Programs {
     fn has(&self, name: &str) -> bool;
     fn run(&mut self, program: Program, files: &mut Files) -> Outcome;
     /// Otherwise, they read no input.
@@ -40,7 +40,7 @@ pub trait Programs {
 }
 
 #[derive(Clone, Debug, Default)]
-pub struct Files {
+pub(crate) struct Files {
     pub tree: Tree,
     /// Whether a step that would have added files has not run. A missing file then is no error.
     pub is_incomplete: bool,
@@ -52,7 +52,7 @@ pub struct Files {
 
 /// A file that a stage would have in Docker.
 #[derive(Clone, Debug)]
-pub struct Absent {
+pub(crate) struct Absent {
     /// The path in the project.
     pub source: String,
     pub line: usize,
@@ -62,7 +62,7 @@ pub struct Absent {
 
 impl Files {
     /// What a copy of `from` at `to` lacks.
-    pub fn absent_in_copy(&self, from: &str, to: &str) -> Vec<(String, Absent)> {
+    pub(crate) fn absent_in_copy(&self, from: &str, to: &str) -> Vec<(String, Absent)> {
         let moved = |(at, absent): (&String, &Absent)| {
             Some((resolve(to, below(at, from)?), absent.clone()))
         };
@@ -70,7 +70,7 @@ impl Files {
     }
 }
 
-pub struct Sandbox<'a> {
+pub(crate) struct Sandbox<'a> {
     files: &'a mut Files,
     programs: &'a mut dyn Programs,
     outcomes: Vec<Outcome>,
@@ -80,7 +80,7 @@ pub struct Sandbox<'a> {
 }
 
 impl<'a> Sandbox<'a> {
-    pub fn new(files: &'a mut Files, programs: &'a mut dyn Programs) -> Sandbox<'a> {
+    pub(crate) fn new(files: &'a mut Files, programs: &'a mut dyn Programs) -> Sandbox<'a> {
         Sandbox {
             files,
             programs,
@@ -91,11 +91,11 @@ impl<'a> Sandbox<'a> {
         }
     }
 
-    pub fn has_run_too_long(&self) -> bool {
+    pub(crate) fn has_run_too_long(&self) -> bool {
         self.commands > SCRIPT_COMMANDS_MAX
     }
 
-    pub fn last_error(&self) -> Option<String> {
+    pub(crate) fn last_error(&self) -> Option<String> {
         let text = String::from_utf8_lossy(&self.errors);
         let line = text
             .lines()
@@ -275,7 +275,7 @@ impl System for Sandbox<'_> {
     }
 }
 
-pub fn is_of_system(path: &str) -> bool {
+pub(crate) fn is_of_system(path: &str) -> bool {
     !is_usual_for_project(path) && SYSTEM_FOLDERS.iter().any(|it| below(path, it).is_some())
 }
 

@@ -28,7 +28,7 @@ use table_file;
 
 /// Whether the service publishes, routes or checks a port.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Ports {
+pub(super) enum Ports {
     Used,
     Unused,
 }
@@ -43,7 +43,7 @@ struct Check<'a> {
     findings: &'a mut Findings,
 }
 
-pub fn check(program: &Program, tree: &Tree, ports: Ports, findings: &mut Findings) {
+pub(super) fn check(program: &Program, tree: &Tree, ports: Ports, findings: &mut Findings) {
     let command = python::Command::parse(&program.args);
     let Some((name, args)) = command.module.or(program
         .args

@@ -8,7 +8,7 @@ use minicloud_shell::path;
 use super::tree::{Entry, Tree};
 use crate::folder::Files;
 
-pub fn check(image_bytes: usize, files: &Files) -> anyhow::Result<()> {
+pub(crate) fn check(image_bytes: usize, files: &Files) -> anyhow::Result<()> {
     let sizes = files
         .iter()
         .map(|(path, content)| (path.as_str(), content.len()));
@@ -16,7 +16,7 @@ pub fn check(image_bytes: usize, files: &Files) -> anyhow::Result<()> {
 }
 
 /// Fails if the files are too large even before the steps and the interpreter add theirs.
-pub fn check_planned(tree: &Tree) -> anyhow::Result<()> {
+pub(crate) fn check_planned(tree: &Tree) -> anyhow::Result<()> {
     let sizes = Vec::from_iter(tree.below("/").map(|(path, entry)| match entry {
         Entry::Disk(file) => (path, file.metadata().map_or(0, |it| it.len() as usize)),
         Entry::Memory(content) => (path, content.len()),
@@ -26,7 +26,7 @@ pub fn check_planned(tree: &Tree) -> anyhow::Result<()> {
 }
 
 /// Returns a note if the image keeps the packages of npm, which a plan cannot measure.
-pub fn doubt(tree: &Tree) -> Option<String> {
+pub(crate) fn doubt(tree: &Tree) -> Option<String> {
     let (folder, _) = tree
         .below("/")
         .find(|(name, _)| path::file_name(name) == "node_modules")?;

@@ -16,10 +16,10 @@ use minicloud_shell::path::{below, parent, resolve};
 use crate::folder::Files;
 
 /// The maximum number of files and folders of a stage. Those of `node_modules` count too.
-pub const STAGE_ENTRIES_MAX: usize = 400_000;
+pub(crate) const STAGE_ENTRIES_MAX: usize = 400_000;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Entry {
+pub(crate) enum Entry {
     Folder,
     Disk(Arc<Path>),
     Memory(Arc<[u8]>),
@@ -34,10 +34,10 @@ pub enum Entry {
 
 /// Each entry by its absolute path. The root has none.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Tree(BTreeMap<String, Entry>);
+pub(crate) struct Tree(BTreeMap<String, Entry>);
 
 impl Entry {
-    pub fn content(&self) -> io::Result<Vec<u8>> {
+    pub(crate) fn content(&self) -> io::Result<Vec<u8>> {
         match self {
             Entry::Disk(path) if fs::metadata(path)?.len() > COMPONENT_BYTES_MAX as u64 => {
                 Err(ErrorKind::FileTooLarge.into())
@@ -61,20 +61,20 @@ impl Entry {
 }
 
 impl Tree {
-    pub fn get(&self, path: &str) -> Option<&Entry> {
+    pub(crate) fn get(&self, path: &str) -> Option<&Entry> {
         self.0.get(path).or((path == "/").then_some(&Entry::Folder))
     }
 
-    pub fn is_folder(&self, path: &str) -> bool {
+    pub(crate) fn is_folder(&self, path: &str) -> bool {
         self.get(path) == Some(&Entry::Folder)
     }
 
     /// Invalid bytes become replacement characters, because the tools that read such files accept them.
-    pub fn text(&self, path: &str) -> Option<String> {
+    pub(crate) fn text(&self, path: &str) -> Option<String> {
         Some(text::decode_lossy(&self.get(path)?.content().ok()?))
     }
 
-    pub fn untracked_env_files(&self) -> Vec<String> {
+    pub(crate) fn untracked_env_files(&self) -> Vec<String> {
         let is_untracked = |entry: &Entry| {
             matches!(
                 entry,
@@ -89,7 +89,7 @@ impl Tree {
     }
 
     /// Runs a step, which sees the env files that Git tracks as ordinary files, and does not see the others.
-    pub fn for_step<T>(&mut self, step: impl FnOnce(&mut Tree) -> T) -> T {
+    pub(crate) fn for_step<T>(&mut self, step: impl FnOnce(&mut Tree) -> T) -> T {
         let is_env_file = |_: &String, entry: &mut Entry| matches!(entry, Entry::EnvFile { .. });
         let env_files = Vec::from_iter(self.0.extract_if(.., is_env_file));
         for (path, entry) in &env_files {
@@ -115,7 +115,10 @@ impl Tree {
     }
 
     /// Everything below a folder, with its path in that folder. A folder comes before its content.
-    pub fn below<'a>(&'a self, folder: &'a str) -> impl Iterator<Item = (&'a str, &'a Entry)> {
+    pub(crate) fn below<'a>(
+        &'a self,
+        folder: &'a str,
+    ) -> impl Iterator<Item = (&'a str, &'a Entry)> {
         let start = format!("{}/", folder.trim_end_matches('/'));
         let entries = self
             .0
@@ -123,7 +126,7 @@ impl Tree {
         entries.map_while(move |(path, entry)| Some((below(path, folder)?, entry)))
     }
 
-    pub fn names(&self, folder: &str) -> Vec<String> {
+    pub(crate) fn names(&self, folder: &str) -> Vec<String> {
         let paths = self.below(folder).map(|(path, _)| path);
         paths
             .filter(|path| !path.contains('/'))
@@ -132,7 +135,7 @@ impl Tree {
     }
 
     /// Also creates the folders above it. A file and a folder cannot replace each other.
-    pub fn insert(&mut self, path: &str, entry: Entry) -> io::Result<()> {
+    pub(crate) fn insert(&mut self, path: &str, entry: Entry) -> io::Result<()> {
         match self.get(path) {
             Some(Entry::Folder) if entry == Entry::Folder => return Ok(()),
             Some(Entry::Folder) => return Err(ErrorKind::IsADirectory.into()),
@@ -152,7 +155,7 @@ impl Tree {
     }
 
     /// Removes an entry with everything below it.
-    pub fn remove(&mut self, path: &str) {
+    pub(crate) fn remove(&mut self, path: &str) {
         for inner in Vec::from_iter(self.below(path).map(|(inner, _)| resolve(path, inner))) {
             self.0.remove(&inner);
         }
@@ -160,7 +163,7 @@ impl Tree {
     }
 
     /// Copies a file, or the content of a folder.
-    pub fn copy(&mut self, other: &Tree, from: &str, to: &str) -> io::Result<()> {
+    pub(crate) fn copy(&mut self, other: &Tree, from: &str, to: &str) -> io::Result<()> {
         self.insert(to, other.get(from).ok_or(ErrorKind::NotFound)?.clone())?;
         for (inner, entry) in other.below(from) {
             self.insert(&resolve(to, inner), entry.clone())?;
@@ -169,7 +172,7 @@ impl Tree {
     }
 
     /// The files and empty folders below a folder, as an image has them.
-    pub fn files(&self, folder: &str) -> anyhow::Result<Files> {
+    pub(crate) fn files(&self, folder: &str) -> anyhow::Result<Files> {
         let (mut files, mut total_bytes) = (Files::new(), 0);
         for (path, entry) in self.below(folder) {
             if *entry == Entry::Folder {
@@ -193,7 +196,7 @@ impl Tree {
     }
 
     /// Reads what a step has left in a folder. It follows no link.
-    pub fn scan(root: &Path) -> io::Result<Tree> {
+    pub(crate) fn scan(root: &Path) -> io::Result<Tree> {
         let (mut tree, mut pending) = (Tree::default(), vec!["/".to_owned()]);
         while let Some(folder) = pending.pop() {
             for found in fs::read_dir(on_disk(root, &folder))? {
@@ -212,7 +215,7 @@ impl Tree {
     }
 
     /// Makes a folder equal to this tree. Files that are in their place stay untouched.
-    pub fn write(&self, root: &Path) -> io::Result<()> {
+    pub(crate) fn write(&self, root: &Path) -> io::Result<()> {
         fs::create_dir_all(root)?;
         let mut changed = Vec::new();
         for (path, entry) in &self.0 {
@@ -252,7 +255,7 @@ impl Tree {
     }
 }
 
-pub fn on_disk(root: &Path, path: &str) -> PathBuf {
+pub(crate) fn on_disk(root: &Path, path: &str) -> PathBuf {
     root.join(path.trim_start_matches('/'))
 }
 

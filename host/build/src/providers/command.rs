@@ -10,7 +10,7 @@ use super::{Project, Provider, Tools};
 use crate::settings::{BuildCommand, SETTINGS_FILE, WIT_VARIABLE};
 use crate::{Job, Output, Plan};
 
-pub struct Command;
+pub(super) struct Command;
 
 impl Provider for Command {
     fn name(&self) -> &'static str {

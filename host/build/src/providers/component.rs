@@ -9,7 +9,7 @@ use crate::{Job, Output, Plan};
 
 const STEP: &str = "use the file; convert text or a core module to a component";
 
-pub struct Component;
+pub(super) struct Component;
 
 impl Provider for Component {
     fn name(&self) -> &'static str {
@@ -29,7 +29,7 @@ impl Provider for Component {
 }
 
 /// A file that the user has named gets no settings from its folder.
-pub fn of_file(path: &Path) -> Plan {
+pub(super) fn of_file(path: &Path) -> Plan {
     let project = Project {
         folder: path.parent().unwrap_or(path).to_owned(),
         settings: Settings::default(),
@@ -39,7 +39,7 @@ pub fn of_file(path: &Path) -> Plan {
     Plan::new(&Component, &project, name, &[STEP])
 }
 
-pub fn check_not_several(folder: &Path) -> anyhow::Result<()> {
+pub(super) fn check_not_several(folder: &Path) -> anyhow::Result<()> {
     let files = ready_files(folder)?;
     if files.len() > 1 {
         let names = Vec::from_iter(files.iter().map(|name| name.to_string_lossy())).join(", ");

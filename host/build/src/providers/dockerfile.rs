@@ -26,7 +26,7 @@ use steps::Steps;
 /// BuildKit looks for these, in this order.
 const USUAL: [&str; 2] = ["Dockerfile", "dockerfile"];
 
-pub struct Described;
+pub(super) struct Described;
 
 impl Provider for Described {
     fn name(&self) -> &'static str {

@@ -19,14 +19,14 @@ use crate::programs::rehearsal::rehearse;
 use crate::programs::tree::Tree;
 use crate::programs::{self, procfile};
 use crate::{Findings, Job, Output, Plan};
-pub use compiler::{command, tools};
+pub(super) use compiler::{command, tools};
 
 /// Of several programs, the first of these is the command of the image.
 const SERVER_NAMES: [&str; 5] = ["server", "web", "api", "app", "main"];
 /// The package, and one that imports it.
 const SQLITE_IN_C: [&str; 2] = ["github.com/mattn/go-sqlite3", "gorm.io/driver/sqlite"];
 
-pub struct Go;
+pub(super) struct Go;
 
 impl Provider for Go {
     fn name(&self) -> &'static str {
@@ -99,7 +99,7 @@ impl Provider for Go {
 }
 
 /// Adds what a last stage with programs in Go becomes.
-pub fn describe(plan: &mut Plan, recipe: &Recipe) {
+pub(super) fn describe(plan: &mut Plan, recipe: &Recipe) {
     plan.needs = Some(compiler::ADAPTER.requirement);
     let compiled = recipe.compiled();
     for compilation in compiled.values() {
@@ -121,7 +121,7 @@ pub fn describe(plan: &mut Plan, recipe: &Recipe) {
 }
 
 /// Returns the findings about the command of the service.
-pub fn survey(recipe: &Recipe, plan: &Plan) -> Findings {
+pub(super) fn survey(recipe: &Recipe, plan: &Plan) -> Findings {
     let stage = &recipe.stage;
     let mut findings = rehearse(
         &stage.process,
@@ -164,7 +164,7 @@ fn importer_of_sqlite(tree: &Tree) -> Option<&str> {
 }
 
 /// The first program is the code of the image, and the others are among its files.
-pub fn image(
+pub(super) fn image(
     recipe: &Recipe,
     planned: &Process,
     plan: &Plan,

@@ -18,7 +18,7 @@ use package::Bundled;
 
 const MANIFEST: &str = "package.json";
 
-pub const ADAPTER: Adapter = Adapter {
+pub(super) const ADAPTER: Adapter = Adapter {
     language: "JavaScript",
     folder: "javascript",
     requirement: "Node.js 20.19 or later with npm",
@@ -30,7 +30,7 @@ pub const ADAPTER: Adapter = Adapter {
     libraries: &[],
 };
 
-pub struct JavaScript;
+pub(super) struct JavaScript;
 
 #[derive(Default, Deserialize)]
 #[serde(default)]

@@ -20,7 +20,7 @@ const PROGRAMS: [&str; 10] = [
 /// So many levels of folders are searched for SQL, to tell migrations from any other folder.
 const SEARCH_DEPTH_MAX: usize = 3;
 
-pub struct Migrations;
+pub(super) struct Migrations;
 
 impl Provider for Migrations {
     fn name(&self) -> &'static str {

@@ -29,7 +29,8 @@ use crate::programs::tree::{Entry, on_disk};
 use crate::{Findings, Job, Output, Plan, folder};
 
 /// What the plan says about the last step.
-pub const STEP: &str = "add the files and the packages for production to the engine for Node.js";
+pub(super) const STEP: &str =
+    "add the files and the packages for production to the engine for Node.js";
 /// Only the build needs these, and they can have the password of a registry.
 const TOOL_SETTINGS: [&str; 3] = [".npmrc", ".yarnrc", ".yarnrc.yml"];
 /// Only the next build would read these folders.
@@ -42,7 +43,7 @@ const REQUEST: &str = "request.json";
 
 /// What the adapter has found out about a project without a Dockerfile.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Implied {
+pub(super) struct Implied {
     /// The command lines that install and build it.
     steps: Vec<String>,
     command: Vec<String>,
@@ -62,7 +63,7 @@ struct Report {
 }
 
 /// Returns the findings about the command of the service.
-pub fn survey(stage: &Stage, plan: &Plan) -> Findings {
+pub(super) fn survey(stage: &Stage, plan: &Plan) -> Findings {
     let process = start::process(stage, None);
     let mut findings =
         rehearse(&process, stage.files.clone(), plan.options.start.as_ref()).findings;
@@ -72,7 +73,7 @@ pub fn survey(stage: &Stage, plan: &Plan) -> Findings {
     findings
 }
 
-pub fn survey_implied(implied: &Implied, plan: &mut Plan) -> anyhow::Result<()> {
+pub(super) fn survey_implied(implied: &Implied, plan: &mut Plan) -> anyhow::Result<()> {
     let mut recipe = implied.source(plan)?.evaluate(&plan.options, None);
     implied.complete(&mut recipe, plan)?;
     let tried = survey(&recipe.stage, plan);
@@ -81,7 +82,7 @@ pub fn survey_implied(implied: &Implied, plan: &mut Plan) -> anyhow::Result<()> 
     Ok(())
 }
 
-pub fn build_implied(
+pub(super) fn build_implied(
     implied: &Implied,
     plan: &mut Plan,
     tools: &Tools,
@@ -117,7 +118,7 @@ pub fn build_implied(
 }
 
 /// `root` is a folder for the files of the stage.
-pub fn image(
+pub(super) fn image(
     stage: &Stage,
     root: &Path,
     plan: &Plan,

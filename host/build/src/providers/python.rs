@@ -1,6 +1,6 @@
 //! A Python project. `adapters/python` builds its interpreter, also for a Dockerfile.
 mod interpreter;
-pub mod own_code;
+pub(super) mod own_code;
 
 use std::path::Path;
 
@@ -16,14 +16,14 @@ use crate::dockerfile::tools::Install;
 use crate::private::Private;
 use crate::programs::procfile::{self, Web};
 use crate::{Findings, Job, Output, Plan, programs};
-pub use interpreter::{Interpreter, Report, build_installs, check_installs};
+pub(super) use interpreter::{Interpreter, Report, build_installs, check_installs};
 
 /// The program of the adapter that serves the application which the build has found.
 const SERVE: &str = "minicloud-serve";
 
 const SIGNS: [&str; 2] = ["pyproject.toml", "requirements.txt"];
 
-pub const ADAPTER: Adapter = Adapter {
+pub(super) const ADAPTER: Adapter = Adapter {
     language: "Python",
     folder: "python",
     requirement: "Python 3.10 or later with pip",
@@ -37,7 +37,7 @@ pub const ADAPTER: Adapter = Adapter {
     }],
 };
 
-pub struct Python;
+pub(super) struct Python;
 
 impl Provider for Python {
     fn name(&self) -> &'static str {
@@ -110,13 +110,13 @@ impl Provider for Python {
 }
 
 /// Lets the rehearsal see the obstacles that the user has accepted, as the task will.
-pub fn accept_skipped(process: &mut Process, plan: &Plan) {
+pub(super) fn accept_skipped(process: &mut Process, plan: &Plan) {
     let names = plan.options.skipped_keys();
     (process.env).extend(names.map(|names| (SKIP_VARIABLE.to_owned(), names)));
 }
 
 /// `uv run` first installs the packages of its project, which a task cannot do.
-pub fn check_uv_run(process: &Process, installs: &[Install], plan: &Plan) -> Findings {
+pub(super) fn check_uv_run(process: &Process, installs: &[Install], plan: &Plan) -> Findings {
     let (start, mut findings) = (
         plan.options.start.clone().unwrap_or_default(),
         Findings::default(),

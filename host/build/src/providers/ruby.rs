@@ -21,7 +21,7 @@ use crate::programs::rehearsal::rehearse;
 use crate::programs::{self, procfile};
 use crate::{Findings, Job, Output, Plan, componentize, folder};
 
-pub const ADAPTER: Adapter = Adapter {
+pub(super) const ADAPTER: Adapter = Adapter {
     language: "Ruby",
     folder: "ruby",
     requirement: "Node.js 20.19 or later with npm",
@@ -52,7 +52,7 @@ const MODULE: &str = "ruby.wasm";
 const ENGINE: &str = "engine.wasm";
 const COMPOSED: &str = "composed.wasm";
 
-pub struct Ruby;
+pub(super) struct Ruby;
 
 impl Provider for Ruby {
     fn name(&self) -> &'static str {
@@ -114,7 +114,7 @@ impl Provider for Ruby {
 }
 
 /// Adds what a last stage with Ruby becomes. `at` is the place of its `FROM`.
-pub fn describe(plan: &mut Plan, recipe: &Recipe, at: &str) {
+pub(super) fn describe(plan: &mut Plan, recipe: &Recipe, at: &str) {
     plan.needs = Some(ADAPTER.requirement);
     (plan.steps).push(format!("add the files and the gems to Ruby {VERSION}"));
     if !recipe.installs.is_empty() {
@@ -139,7 +139,7 @@ pub fn describe(plan: &mut Plan, recipe: &Recipe, at: &str) {
 }
 
 /// Returns the findings about the gems, and about the command of the service.
-pub fn survey(recipe: &Recipe, plan: &Plan, job: &Job) -> anyhow::Result<Findings> {
+pub(super) fn survey(recipe: &Recipe, plan: &Plan, job: &Job) -> anyhow::Result<Findings> {
     let (tools, work) = (ADAPTER.ensure_tools(job)?, Work::open(&plan.folder, job)?);
     let report = gems::install(&recipe.gems, &plan.options, &tools, &work, job)?;
 
@@ -156,7 +156,7 @@ pub fn survey(recipe: &Recipe, plan: &Plan, job: &Job) -> anyhow::Result<Finding
     Ok(findings)
 }
 
-pub fn image(
+pub(super) fn image(
     recipe: &Recipe,
     planned: &Process,
     plan: &Plan,

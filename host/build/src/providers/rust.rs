@@ -13,11 +13,11 @@ use super::{Project, Provider, Tools};
 use crate::{Job, Output, Plan};
 use support::Dependencies;
 
-pub const MANIFEST: &str = "Cargo.toml";
+pub(super) const MANIFEST: &str = "Cargo.toml";
 const TARGET: &str = "wasm32-wasip2";
 const COMPONENT_HEADER: &[u8] = b"\0asm\x0d\0\x01\0";
 
-pub struct Rust;
+pub(super) struct Rust;
 
 /// The fields that this module needs from a line of `cargo build --message-format json`.
 #[derive(Deserialize)]

@@ -34,7 +34,7 @@ const PROJECT_FILES: &[&str] = &[
 /// Site generators copy the files of these folders to their output.
 const COPIED_FOLDERS: [&str; 4] = ["public", "static", "src", ""];
 
-pub struct Site;
+pub(super) struct Site;
 
 impl Provider for Site {
     fn name(&self) -> &'static str {
@@ -63,7 +63,7 @@ impl Provider for Site {
 }
 
 /// `site` is the folder of the project, or the output of its build.
-pub fn image(
+pub(super) fn image(
     site: &Path,
     work: &Work,
     defaults: &mut ImageDefaults,
@@ -73,7 +73,7 @@ pub fn image(
     image_of_files(files, work, defaults, job)
 }
 
-pub fn image_of_files(
+pub(super) fn image_of_files(
     mut files: Files,
     work: &Work,
     defaults: &mut ImageDefaults,

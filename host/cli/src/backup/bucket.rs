@@ -20,7 +20,7 @@ use crate::terminal::output::warn;
 const KEY_OBJECT_BYTES_MAX: u64 = 16 << 10;
 
 /// Opens the backup at a path.
-pub async fn open(url: &str, passphrase: &PassphraseArgs) -> anyhow::Result<BucketAccess> {
+pub(crate) async fn open(url: &str, passphrase: &PassphraseArgs) -> anyhow::Result<BucketAccess> {
     let opening = async {
         let mut access = s3::access(url).await?;
         let store = open_store(&access)?;
@@ -39,14 +39,14 @@ pub async fn open(url: &str, passphrase: &PassphraseArgs) -> anyhow::Result<Buck
 }
 
 /// A path that a volume is about to use.
-pub struct Prepared {
+pub(crate) struct Prepared {
     pub access: BucketAccess,
     /// Whether it has data, and is not the current path of the volume.
     pub has_other_data: bool,
 }
 
 /// Opens the backup at a path, or writes its key. The current path of the volume keeps its key.
-pub async fn prepare(
+pub(crate) async fn prepare(
     url: &str,
     passphrase: &PassphraseArgs,
     client: &Client,
@@ -98,7 +98,7 @@ pub async fn prepare(
 }
 
 /// Returns the credentials for a path, if nodes can keep using them.
-pub async fn lasting_access(url: &str) -> anyhow::Result<BucketAccess> {
+pub(crate) async fn lasting_access(url: &str) -> anyhow::Result<BucketAccess> {
     let access = s3::access(url).await?;
     if access.session_token.is_some() {
         bail!("the credentials are temporary, so the backup would stop; use the keys of a user");

@@ -10,19 +10,19 @@ use minicloud_node_base::text_file::BYTES_MAX;
 use zeroize::Zeroizing;
 
 #[derive(Args, Debug)]
-pub struct PassphraseArgs {
+pub(crate) struct PassphraseArgs {
     /// Read the passphrase of the backup from a file, instead of asking for it
     #[arg(long, value_name = "FILE")]
     passphrase_file: Option<PathBuf>,
 }
 
 impl PassphraseArgs {
-    pub fn is_given(&self) -> bool {
+    pub(crate) fn is_given(&self) -> bool {
         self.passphrase_file.is_some()
     }
 
     /// Returns the passphrases that an existing backup can have, the most likely one first.
-    pub fn get(&self) -> anyhow::Result<Vec<Zeroizing<String>>> {
+    pub(crate) fn get(&self) -> anyhow::Result<Vec<Zeroizing<String>>> {
         match &self.passphrase_file {
             Some(path) => read_file(path, candidates),
             None => candidates(ask("Passphrase of the backup: ")?.as_bytes()),
@@ -30,7 +30,7 @@ impl PassphraseArgs {
     }
 
     /// Returns the passphrase for a new backup. The user types it twice.
-    pub fn get_new(&self) -> anyhow::Result<Zeroizing<String>> {
+    pub(crate) fn get_new(&self) -> anyhow::Result<Zeroizing<String>> {
         if let Some(path) = &self.passphrase_file {
             return read_file(path, clean);
         }

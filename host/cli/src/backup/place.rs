@@ -13,7 +13,7 @@ use tokio::io::AsyncWriteExt;
 use super::s3::{self, ObjectReader, explain};
 
 #[derive(Clone, Debug)]
-pub enum Place {
+pub(crate) enum Place {
     Standard,
     File(PathBuf),
     /// The URL of an object: `s3://BUCKET/PATH`.
@@ -54,7 +54,7 @@ impl fmt::Display for Place {
 
 impl Place {
     /// Opens an existing backup.
-    pub fn open(&self) -> anyhow::Result<Box<dyn Read>> {
+    pub(crate) fn open(&self) -> anyhow::Result<Box<dyn Read>> {
         match self {
             Place::Standard => Ok(Box::new(io::stdin())),
             Place::File(path) => {
@@ -69,7 +69,7 @@ impl Place {
 
     /// Starts to write a backup. An earlier backup in the same place is replaced only by
     /// [`Output::finish`].
-    pub async fn create(&self) -> anyhow::Result<Output> {
+    pub(crate) async fn create(&self) -> anyhow::Result<Output> {
         let context = || format!("cannot create {self}");
         Ok(match self {
             Place::Standard => Output::Standard,
@@ -109,7 +109,7 @@ fn folder_of(file: &Path) -> &Path {
 }
 
 /// A backup that is being written.
-pub enum Output {
+pub(crate) enum Output {
     Standard,
     /// A device or a pipe.
     Special(File),
@@ -118,7 +118,7 @@ pub enum Output {
 }
 
 impl Output {
-    pub async fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
+    pub(crate) async fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
         match self {
             Output::Standard => io::stdout().write_all(bytes),
             Output::Special(file) => file.write_all(bytes),
@@ -128,7 +128,7 @@ impl Output {
     }
 
     /// Makes the backup visible. It is on disk when this returns.
-    pub async fn finish(self) -> io::Result<()> {
+    pub(crate) async fn finish(self) -> io::Result<()> {
         match self {
             Output::Standard => io::stdout().flush(),
             Output::Special(file) => match file.sync_all() {
@@ -146,7 +146,7 @@ impl Output {
     }
 
     /// Removes an incomplete backup.
-    pub async fn abort(self) {
+    pub(crate) async fn abort(self) {
         if let Output::Object(mut object) = self {
             let _ = object.abort().await;
         }

@@ -10,7 +10,7 @@ use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 
 use anyhow::Context;
 use bytes::Bytes;
-pub use minicloud_backup::s3::explain;
+pub(super) use minicloud_backup::s3::explain;
 use minicloud_backup::s3::{Retries, with_checksum_on_demand, with_limits};
 use minicloud_client::types::BucketAccess;
 use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey as Key};
@@ -22,21 +22,21 @@ use crate::runtime::block_on;
 use environment::Environment;
 use profile::Profile;
 
-pub const SCHEME: &str = "s3://";
+pub(super) const SCHEME: &str = "s3://";
 /// Objects are uploaded and downloaded in pieces of this size. An object can have 10,000 pieces.
 const PIECE_BYTES: usize = 32 << 20;
 /// The number of pieces that are uploaded at the same time.
 const UPLOADS_MAX: usize = 2;
 
 /// Prepares an upload. It sends nothing before the first write.
-pub fn writer(url: &str) -> anyhow::Result<BufWriter> {
+pub(super) fn writer(url: &str) -> anyhow::Result<BufWriter> {
     let (store, path) = object(url)?;
     let writer = BufWriter::with_capacity(store, path, PIECE_BYTES);
     Ok(writer.with_max_concurrency(UPLOADS_MAX))
 }
 
 /// Returns what a node needs to reach a path as this machine does, but not yet its key.
-pub async fn access(url: &str) -> anyhow::Result<BucketAccess> {
+pub(super) async fn access(url: &str) -> anyhow::Result<BucketAccess> {
     let mut access = BucketAccess::default();
     url.trim_end_matches('/').clone_into(&mut access.url);
     let (bucket, _) = access.location().map_err(anyhow::Error::msg)?;
@@ -75,13 +75,13 @@ fn builder(bucket: &str, environment: &Environment) -> anyhow::Result<AmazonS3Bu
 }
 
 /// Reads an object, which a separate thread downloads.
-pub struct ObjectReader {
+pub(super) struct ObjectReader {
     pieces: Receiver<io::Result<Bytes>>,
     current: Bytes,
 }
 
 impl ObjectReader {
-    pub fn new(url: &str) -> anyhow::Result<ObjectReader> {
+    pub(super) fn new(url: &str) -> anyhow::Result<ObjectReader> {
         let (store, path) = object(url).with_context(|| format!("cannot open {url}"))?;
         let (sender, pieces) = sync_channel(1);
         std::thread::spawn(move || {

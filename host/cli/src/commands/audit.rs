@@ -13,7 +13,7 @@ use crate::format::template::{Column, Field, Row};
 #[command(after_help = "Examples:
   minicloud audit --since 24h
   minicloud audit --filter user=ci --filter outcome=refused")]
-pub struct Audit {
+pub(super) struct Audit {
     /// Show only entries since this time, for example 10m or 2026-01-31T14:00:00Z
     #[arg(long, value_name = "TIME", value_parser = parse::since)]
     since: Option<Since>,
@@ -22,10 +22,9 @@ pub struct Audit {
 }
 
 impl Audit {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
-        let mut query = AuditQuery {
+    pub(super) async fn run(self, client: &Client) -> anyhow::Result<()> {
+        let query = AuditQuery {
             since_ms: self.since.map(|since| since.at_ms(milliseconds_now())),
-            ..AuditQuery::default()
         };
         self.listing.print(client.audit(&query).await?)
     }

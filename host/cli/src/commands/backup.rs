@@ -13,7 +13,7 @@ use crate::local_node::data_dir::Choice;
 use crate::runtime::block_on;
 
 #[derive(Subcommand)]
-pub enum Backup {
+pub(super) enum Backup {
     /// Save the services, networks, secrets, configs and images of the cluster in an encrypted file
     Create(create::Create),
     /// Check a backup, and show what it contains
@@ -23,7 +23,7 @@ pub enum Backup {
 }
 
 impl Backup {
-    pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
+    pub(super) fn run(self, choice: &Choice) -> anyhow::Result<()> {
         match self {
             Backup::Create(create) => {
                 block_on(async { create.run(&connect::client(choice).await?).await })

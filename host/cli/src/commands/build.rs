@@ -33,7 +33,7 @@ The command finds the definitions of WASI and of minicloud's interfaces in $MINI
 
 #[derive(Args, Debug)]
 #[command(after_help = EXAMPLES)]
-pub struct Build {
+pub(super) struct Build {
     /// Name of the image; can be repeated
     #[arg(short, long, value_name = "NAME[:TAG]", required_unless_present = "plan", value_parser = |text: &str| text.parse::<Reference>())]
     tag: Vec<Reference>,
@@ -64,7 +64,7 @@ pub struct Build {
 }
 
 impl Build {
-    pub async fn run(self, choice: &Choice) -> anyhow::Result<()> {
+    pub(super) async fn run(self, choice: &Choice) -> anyhow::Result<()> {
         let options = self.options()?;
         if self.plan {
             say!("{}", minicloud_build::plan(&self.path, &options)?);

@@ -15,7 +15,7 @@ use crate::input::pem_file::read_pem;
 use crate::terminal::output::{say, text, warn};
 
 #[derive(Subcommand)]
-pub enum Cert {
+pub(super) enum Cert {
     /// Add your own certificate, or replace the one with this name
     Add(Add),
     /// Print the root of the authority that signs local names, such as shop.localhost
@@ -33,7 +33,7 @@ pub enum Cert {
 #[derive(Args, Debug)]
 #[command(after_help = "Example:
   minicloud cert add shop --cert fullchain.pem --key privkey.pem")]
-pub struct Add {
+pub(super) struct Add {
     /// PEM file with the certificate, followed by its intermediates
     #[arg(long, value_name = "FILE")]
     cert: PathBuf,
@@ -45,7 +45,7 @@ pub struct Add {
 }
 
 impl Cert {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(super) async fn run(self, client: &Client) -> anyhow::Result<()> {
         match self {
             Cert::Add(add) => add.run(client).await,
             Cert::Ca => {

@@ -35,20 +35,20 @@ use crate::local_node::stop::stop_node;
 use crate::remote::public_address::PublicAddress;
 use crate::terminal::output::say;
 
-pub use info::ShowInfo;
-pub use join_token::JoinTokenArgs;
-pub use update::Update;
-pub use version::ShowVersion;
+pub(super) use info::ShowInfo;
+pub(super) use join_token::JoinTokenArgs;
+pub(super) use update::Update;
+pub(super) use version::ShowVersion;
 
 #[cfg(not(has_node))]
-pub use crate::local_node::no_node::{
+pub(super) use crate::local_node::no_node::{
     NeedsLinux as Join, NeedsLinux as Leave, NeedsLinux as Recover, NeedsLinux as Start,
 };
 #[cfg(has_node)]
-pub use {leave::Leave, new_node::Join, recover::Recover, start::Start};
+pub(super) use {leave::Leave, new_node::Join, recover::Recover, start::Start};
 
 #[derive(Args)]
-pub struct AddressArgs {
+pub(super) struct AddressArgs {
     /// Address that other nodes use for this node: an IP address or the name of an interface, with
     /// or without a port
     #[arg(long, value_name = "ADDR")]
@@ -70,7 +70,7 @@ pub struct AddressArgs {
 }
 
 #[derive(Args)]
-pub struct Init {
+pub(super) struct Init {
     #[command(flatten)]
     addresses: AddressArgs,
     /// Availability of the node: only an active node gets new tasks
@@ -100,7 +100,7 @@ pub struct Init {
 }
 
 #[derive(Args)]
-pub struct RestoreArgs {
+pub(super) struct RestoreArgs {
     /// Continue the cluster in this backup: a file, s3://BUCKET/PATH, or '-' for standard input
     #[arg(long, value_name = "FILE", conflicts_with = "default_addr_pool")]
     pub from_backup: Option<Place>,
@@ -116,7 +116,7 @@ impl Init {
         not(has_node),
         expect(unused_variables, reason = "there is no node to choose")
     )]
-    pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
+    pub(super) fn run(self, choice: &Choice) -> anyhow::Result<()> {
         if let Some(destination) = &self.ssh {
             return self.over_ssh(destination);
         }
@@ -129,7 +129,7 @@ impl Init {
 }
 
 /// Runs `minicloud stop`.
-pub fn stop(choice: &Choice) -> anyhow::Result<()> {
+pub(super) fn stop(choice: &Choice) -> anyhow::Result<()> {
     let folder = choice.for_running()?;
     let pid = process_id(&folder).filter(|_| data_dir::process_lives(&folder));
     let Some(pid) = pid else {

@@ -34,7 +34,7 @@ If no node runs, 'up' starts one for this project, and 'down' stops it again.";
 
 #[derive(Args)]
 #[command(after_help = EXAMPLES)]
-pub struct Compose {
+pub(super) struct Compose {
     #[command(flatten)]
     project: ProjectArgs,
     #[command(subcommand)]
@@ -76,7 +76,7 @@ enum Subcommands {
 }
 
 impl Compose {
-    pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
+    pub(super) fn run(self, choice: &Choice) -> anyhow::Result<()> {
         let outer = self.project;
         match self.command {
             Subcommands::Build(build) => build.run(choice, &outer),

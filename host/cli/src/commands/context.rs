@@ -17,7 +17,7 @@ use crate::runtime::block_on;
 use crate::terminal::output::say;
 
 #[derive(Subcommand)]
-pub enum Context {
+pub(super) enum Context {
     /// Print a context with its private key, for example for the secrets of a CI system
     Export(Name),
     /// Store a context that 'context export' has printed
@@ -37,13 +37,13 @@ pub enum Context {
 }
 
 #[derive(Args)]
-pub struct Name {
+pub(super) struct Name {
     /// Name of the context
     name: String,
 }
 
 #[derive(Args)]
-pub struct Import {
+pub(super) struct Import {
     /// Name of the new context
     name: String,
     /// File with the context; '-' is standard input
@@ -51,7 +51,7 @@ pub struct Import {
 }
 
 #[derive(Args)]
-pub struct Inspect {
+pub(super) struct Inspect {
     #[command(flatten)]
     flags: InspectFlags,
     /// Names of the contexts [default: the current one]
@@ -60,7 +60,7 @@ pub struct Inspect {
 }
 
 #[derive(Args)]
-pub struct Rm {
+pub(super) struct Rm {
     /// Remove a context even if it is the current one
     #[arg(short, long)]
     force: bool,
@@ -84,7 +84,7 @@ struct Shown {
 
 impl Context {
     /// `flag` is the value of `--context`.
-    pub fn run(self, flag: Option<String>) -> anyhow::Result<()> {
+    pub(super) fn run(self, flag: Option<String>) -> anyhow::Result<()> {
         let contexts = Contexts::of_user()?;
         let current = match (flag.or_else(context::from_env), &self) {
             (Some(name), _) => name,

@@ -32,7 +32,7 @@ const REFUSAL_TIMEOUT: Duration = Duration::from_secs(5);
 The link works once, within ten minutes. Its session has your role, and lasts twelve hours.
 For a cluster on other machines, this command keeps running, unless the dashboard has a host name:
   minicloud update --dashboard-host dashboard.example.com")]
-pub struct Dashboard {
+pub(super) struct Dashboard {
     /// Only print the link
     #[arg(long)]
     no_open: bool,
@@ -42,7 +42,7 @@ pub struct Dashboard {
 }
 
 impl Dashboard {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(super) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let login = match self.listen {
             Some(_) => client.create_direct_dashboard_login().await?,
             None => client.create_dashboard_login().await?,
@@ -98,7 +98,7 @@ impl Dashboard {
 }
 
 /// Every manager serves the dashboard, so a node that is down need not be started for it.
-pub async fn client(choice: &Choice) -> anyhow::Result<Client> {
+pub(super) async fn client(choice: &Choice) -> anyhow::Result<Client> {
     connect::client(choice).await.map_err(|error| match choice.for_running() {
         Ok(folder) if connect::holds_node(&folder) && !process_lives(&folder) => anyhow::anyhow!(
             "{error:#}, or run this command on another manager; on this machine, --data-dir chooses one"

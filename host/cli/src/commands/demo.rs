@@ -30,7 +30,7 @@ const HASHER_PORT: u16 = 8002;
 const NODES_MAX: u8 = 9;
 
 #[derive(Args)]
-pub struct Demo {
+pub(super) struct Demo {
     /// Number of nodes, all of which are managers
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=i64::from(NODES_MAX)))]
     nodes: u8,
@@ -46,7 +46,7 @@ pub struct Demo {
 }
 
 impl Demo {
-    pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
+    pub(super) fn run(self, choice: &Choice) -> anyhow::Result<()> {
         let folder = choice.given_or(default_folder)?;
         if self.stop {
             return stop(&folder);

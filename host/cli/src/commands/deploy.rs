@@ -33,7 +33,7 @@ use crate::terminal::output::{self, say, warn};
 Without -f, compose.production.yml is added to the compose file, and compose.override.yml is not.
 If a service fails, all services return to their previous versions. The cluster completes
 the deployment even if this command ends.")]
-pub struct Deploy {
+pub(super) struct Deploy {
     /// Build, and show what would change, but change nothing
     #[arg(long)]
     dry_run: bool,
@@ -54,7 +54,7 @@ pub struct Deploy {
 }
 
 impl Deploy {
-    pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
+    pub(super) fn run(self, choice: &Choice) -> anyhow::Result<()> {
         if let Some(name) = &self.preview.preview {
             minicloud_core::preview::check_name(name).map_err(anyhow::Error::msg)?;
             return block_on(async {

@@ -27,7 +27,7 @@ const VERSION: &str = env!("CARGO_PKG_VERSION");
   minicloud doctor 203.0.113.7   also check the network to that node
 
 The exit code is 1 if there is a problem. Warnings do not count.")]
-pub struct Doctor {
+pub(super) struct Doctor {
     #[command(flatten)]
     listing: ListFlags,
     /// Also check UDP from this machine to the node at this address
@@ -36,7 +36,7 @@ pub struct Doctor {
 }
 
 impl Doctor {
-    pub async fn run(self, choice: &Choice) -> anyhow::Result<()> {
+    pub(super) async fn run(self, choice: &Choice) -> anyhow::Result<()> {
         let other = self
             .node
             .map(|node| Machine::REAL.remote(&node))

@@ -37,7 +37,7 @@ Examples:
   minicloud events --filter type=task --filter service=worker
   minicloud events --filter event=failed --filter event=down --format json"
 )]
-pub struct Events {
+pub(super) struct Events {
     /// Show events since a time: 10m (ago) or 2026-01-31T14:00:00Z
     #[arg(long, value_name = "TIME", value_parser = parse::since)]
     since: Option<Since>,
@@ -53,7 +53,7 @@ pub struct Events {
 }
 
 impl Events {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(super) async fn run(self, client: &Client) -> anyhow::Result<()> {
         check(&self.filter, FILTERS)?;
         let mut query = self.query(milliseconds_now());
         let mut printer = Printer {

@@ -18,7 +18,7 @@ use crate::input::content;
 use crate::terminal::output::{say, warn};
 
 #[derive(Subcommand)]
-pub enum Secret {
+pub(super) enum Secret {
     /// Create a secret from a file, or from standard input with '-'; it is stored encrypted, and
     /// only tasks can read it
     #[command(after_help = "Examples:
@@ -41,7 +41,7 @@ The tasks of db can read the secret at /run/secrets/password.")]
 }
 
 #[derive(Subcommand)]
-pub enum Config {
+pub(super) enum Config {
     /// Create a config from a file, or from standard input with '-'
     #[command(after_help = "Examples:
   minicloud config create settings ./settings.toml
@@ -61,7 +61,7 @@ pub enum Config {
 }
 
 #[derive(Args, Debug)]
-pub struct Create {
+pub(super) struct Create {
     /// Add a label
     #[arg(short, long, value_name = "KEY=VALUE", value_parser = parse::key_value)]
     label: Vec<KeyValue>,
@@ -73,13 +73,13 @@ pub struct Create {
 }
 
 #[derive(Args, Debug)]
-pub struct Ls {
+pub(super) struct Ls {
     #[command(flatten)]
     listing: ListFlags,
 }
 
 #[derive(Args, Debug)]
-pub struct Update {
+pub(super) struct Update {
     /// Add or update a label
     #[arg(long, value_name = "KEY=VALUE", value_parser = parse::key_value)]
     label_add: Vec<KeyValue>,
@@ -91,7 +91,7 @@ pub struct Update {
 }
 
 impl Secret {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(super) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let kind = FileKind::Secret;
         match self {
             Secret::Create(create) => create.run(client, kind).await,
@@ -111,7 +111,7 @@ impl Secret {
 }
 
 impl Config {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(super) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let kind = FileKind::Config;
         match self {
             Config::Create(create) => create.run(client, kind).await,

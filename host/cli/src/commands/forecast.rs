@@ -19,7 +19,7 @@ const TASKS_SHOWN: usize = 8;
   minicloud forecast node2 node3   the loss of both at once
 
 Nothing changes in the cluster. The exit code is 1 if something would stay down.")]
-pub struct Forecast {
+pub(super) struct Forecast {
     /// Predict the drain of the nodes instead of their loss
     #[arg(long)]
     drain: bool,
@@ -32,7 +32,7 @@ pub struct Forecast {
 }
 
 impl Forecast {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(super) async fn run(self, client: &Client) -> anyhow::Result<()> {
         ensure!(
             self.nodes.iter().all(|name| !name.is_empty()),
             "the name of a node is empty; see 'minicloud node ls'"

@@ -22,14 +22,14 @@ Example:
   minicloud service create --name admin \\
     --route \"admin.example.com,$(minicloud hash-password ops)\" admin:v1"
 )]
-pub struct HashPassword {
+pub(super) struct HashPassword {
     /// Name with which the person logs in
     #[arg(value_name = "NAME")]
     name: String,
 }
 
 impl HashPassword {
-    pub fn run(self) -> anyhow::Result<()> {
+    pub(super) fn run(self) -> anyhow::Result<()> {
         let name = self.name;
         if !RouteUser::is_name(&name) {
             bail!("invalid name '{name:.80}': use letters, digits and - _ . @ +");

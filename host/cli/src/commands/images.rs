@@ -15,7 +15,7 @@ use crate::terminal::output::say;
 const DIGEST_WIDTH: usize = 19;
 
 #[derive(Subcommand)]
-pub enum Image {
+pub(super) enum Image {
     /// Show detailed information on one or more images
     Inspect(Inspect),
     /// List images
@@ -33,7 +33,7 @@ pub enum Image {
 }
 
 #[derive(Args, Debug)]
-pub struct Inspect {
+pub(super) struct Inspect {
     #[command(flatten)]
     inspecting: InspectFlags,
     /// Names or digests
@@ -42,13 +42,13 @@ pub struct Inspect {
 }
 
 #[derive(Args, Debug)]
-pub struct Ls {
+pub(super) struct Ls {
     #[command(flatten)]
     listing: ListFlags,
 }
 
 #[derive(Args, Debug)]
-pub struct Rm {
+pub(super) struct Rm {
     /// Names or digests
     #[arg(required = true, value_name = "IMAGE")]
     images: Vec<String>,
@@ -57,7 +57,7 @@ pub struct Rm {
 #[derive(Args, Debug)]
 #[command(after_help = "Example:
   minicloud tag web:v1 127.0.0.1:5000/web:v1")]
-pub struct Tag {
+pub(super) struct Tag {
     /// Name or digest of the image
     source: String,
     /// New name: [REGISTRY/]NAME[:TAG]
@@ -65,7 +65,7 @@ pub struct Tag {
 }
 
 impl Image {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(super) async fn run(self, client: &Client) -> anyhow::Result<()> {
         match self {
             Image::Inspect(inspect) => inspect.run(client).await,
             Image::Ls(ls) => ls.run(client).await,
@@ -76,7 +76,7 @@ impl Image {
 }
 
 impl Ls {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(super) async fn run(self, client: &Client) -> anyhow::Result<()> {
         self.listing.print(client.images().await?)
     }
 }
@@ -109,7 +109,7 @@ impl Rm {
 }
 
 impl Tag {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(super) async fn run(self, client: &Client) -> anyhow::Result<()> {
         client
             .tag_image(&TagImage {
                 source: self.source,

@@ -10,7 +10,7 @@ use crate::remote::login::log_in;
 use crate::terminal::exit::Exit;
 use crate::terminal::output::say;
 
-pub const REGISTRY_HINT: &str = "minicloud uses the logins in Docker's config file (~/.docker/config.json) for registries; to log in to a cluster, run 'minicloud login TOKEN ADDRESS'";
+pub(crate) const REGISTRY_HINT: &str = "minicloud uses the logins in Docker's config file (~/.docker/config.json) for registries; to log in to a cluster, run 'minicloud login TOKEN ADDRESS'";
 const USAGE_ERROR: u8 = 2;
 
 #[derive(Args)]
@@ -19,7 +19,7 @@ const USAGE_ERROR: u8 = 2;
   minicloud login --name production - 203.0.113.7 < token.txt
 
 An administrator gets the token from 'minicloud user create'. The new context becomes the current one.")]
-pub struct Login {
+pub(super) struct Login {
     /// Name of the context [default: the host of ADDRESS]
     #[arg(long)]
     name: Option<String>,
@@ -33,7 +33,7 @@ pub struct Login {
 
 impl Login {
     /// `flag` is the value of `--context`.
-    pub fn run(self, flag: Option<String>) -> anyhow::Result<()> {
+    pub(super) fn run(self, flag: Option<String>) -> anyhow::Result<()> {
         let is_token =
             |text: &String| text == "-" || text.starts_with("MCUSR") || text.starts_with("MCTKN");
         let (token, address) = match (self.token, self.address) {

@@ -12,7 +12,7 @@ use crate::format::render::{ago, facts};
 use crate::terminal::output::{say, warn};
 
 #[derive(Subcommand)]
-pub enum Network {
+pub(super) enum Network {
     /// Create a network
     Create(Create),
     /// Show detailed information on one or more networks
@@ -27,7 +27,7 @@ pub enum Network {
 
 #[derive(Args, Debug)]
 #[command(after_help = "Example:\n  minicloud network create --driver overlay front")]
-pub struct Create {
+pub(super) struct Create {
     /// Driver of the network
     #[arg(short, long, default_value = "overlay")]
     driver: String,
@@ -49,13 +49,13 @@ pub struct Create {
 }
 
 #[derive(Args, Debug)]
-pub struct Ls {
+pub(super) struct Ls {
     #[command(flatten)]
     listing: ListFlags,
 }
 
 impl Network {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(super) async fn run(self, client: &Client) -> anyhow::Result<()> {
         match self {
             Network::Create(create) => create.run(client).await,
             Network::Inspect(inspect) => {

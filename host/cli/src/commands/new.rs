@@ -21,7 +21,7 @@ const PROJECT_NAME_CHARS_MAX: usize = 40;
 #[command(after_help = "Examples:
   minicloud new hono shop
   minicloud new              asks for the template and the name")]
-pub struct New {
+pub(super) struct New {
     /// Kind of project
     #[arg(value_enum)]
     template: Option<Template>,
@@ -57,7 +57,7 @@ enum Template {
 }
 
 impl New {
-    pub fn run(self) -> anyhow::Result<()> {
+    pub(super) fn run(self) -> anyhow::Result<()> {
         let (template, folder) = match (self.template, self.folder) {
             (Some(template), Some(folder)) => (template, folder),
             (template, _) if io::stdin().is_terminal() => ask(template)?,

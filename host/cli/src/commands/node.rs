@@ -18,7 +18,7 @@ use crate::format::tasks::TaskListing;
 use crate::terminal::output::{say, warn};
 
 #[derive(Subcommand)]
-pub enum Node {
+pub(super) enum Node {
     /// Install minicloud on a server over SSH, and add it to the cluster
     Add(add::Add),
     /// Demote one or more managers to workers
@@ -40,20 +40,20 @@ pub enum Node {
 }
 
 #[derive(Args, Debug)]
-pub struct Names {
+pub(super) struct Names {
     /// IDs or hostnames
     #[arg(required = true, value_name = "NODE")]
     nodes: Vec<String>,
 }
 
 #[derive(Args, Debug)]
-pub struct Ls {
+pub(super) struct Ls {
     #[command(flatten)]
     listing: ListFlags,
 }
 
 #[derive(Args, Debug)]
-pub struct Ps {
+pub(super) struct Ps {
     #[command(flatten)]
     listing: TaskListing,
     /// IDs or hostnames; 'self' is this node
@@ -62,7 +62,7 @@ pub struct Ps {
 }
 
 #[derive(Args, Debug)]
-pub struct Rm {
+pub(super) struct Rm {
     /// Remove a node even if it is not down
     #[arg(short, long)]
     force: bool,
@@ -77,7 +77,7 @@ pub struct Rm {
   minicloud node update --label-add disk=ssd node2
 
 Services can use a label in a constraint: --constraint node.labels.disk==ssd")]
-pub struct Update {
+pub(super) struct Update {
     /// active: the node gets tasks; pause: it gets no new tasks; drain: its tasks move to other
     /// nodes
     #[arg(long, value_name = "STATE", value_parser = parse::availability())]
@@ -96,7 +96,7 @@ pub struct Update {
 }
 
 impl Node {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(super) async fn run(self, client: &Client) -> anyhow::Result<()> {
         match self {
             Node::Add(add) => add.run(client).await,
             Node::Demote(names) => names.demote(client).await,

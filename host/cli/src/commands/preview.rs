@@ -22,7 +22,7 @@ use crate::terminal::interrupt::{Interrupted, interrupted};
 use crate::terminal::output::say;
 
 #[derive(Subcommand)]
-pub enum Preview {
+pub(super) enum Preview {
     /// Show or change what the previews of a stack may do
     Allow(allow::Allow),
     /// List previews
@@ -36,7 +36,7 @@ pub enum Preview {
 }
 
 #[derive(Args)]
-pub struct Ls {
+pub(super) struct Ls {
     #[command(flatten)]
     listing: ListFlags,
     /// Show only the previews of this stack
@@ -44,7 +44,7 @@ pub struct Ls {
 }
 
 #[derive(Args)]
-pub struct Rm {
+pub(super) struct Rm {
     /// Succeed if a preview does not exist
     #[arg(short, long)]
     force: bool,
@@ -54,7 +54,7 @@ pub struct Rm {
 }
 
 #[derive(Args)]
-pub struct Update {
+pub(super) struct Update {
     /// Remove the preview this long from now, or from its next deployment
     #[arg(long, value_name = "TIME", value_parser = parse::duration_ms)]
     expires: Option<u64>,
@@ -67,7 +67,7 @@ pub struct Update {
 }
 
 impl Preview {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(super) async fn run(self, client: &Client) -> anyhow::Result<()> {
         match self {
             Preview::Allow(allow) => allow.run(client).await,
             Preview::Ls(ls) => {

@@ -30,7 +30,7 @@ type Stacks = BTreeMap<Vec<String>, u64>;
   minicloud profile --duration 30s -o web.folded web
 
 The tasks keep running. Only CPU time is sampled, so waiting does not show.")]
-pub struct Profile {
+pub(super) struct Profile {
     /// Time to sample, at most 60s
     #[arg(short, long, value_name = "DURATION", value_parser = parse::duration_ms, default_value = "5s")]
     duration: u64,
@@ -52,7 +52,7 @@ enum FileFormat {
 }
 
 impl Profile {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(super) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let name = client.service(&self.service).await?.summary.name;
         let format =
             self.format

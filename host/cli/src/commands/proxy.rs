@@ -31,7 +31,7 @@ const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
   minicloud service create --name rng --network back rng
   minicloud proxy --network back &
   curl --socks5-hostname 127.0.0.1:1080 http://rng/32")]
-pub struct Proxy {
+pub(super) struct Proxy {
     /// Address to listen on
     #[arg(long, value_name = "ADDR", value_parser = address::local::<1080>, default_value = "127.0.0.1:1080")]
     listen: SocketAddr,
@@ -41,7 +41,7 @@ pub struct Proxy {
 }
 
 impl Proxy {
-    pub async fn run(self, client: Client) -> anyhow::Result<()> {
+    pub(super) async fn run(self, client: Client) -> anyhow::Result<()> {
         self.check(&client).await?;
         let listener = TcpListener::bind(self.listen)
             .await

@@ -21,7 +21,7 @@ const QUIET_POLLS_MAX: u32 = 8;
     after_help = "Each new task runs before the old one stops. A task with volumes pauses for a moment.
 'minicloud update --rebalance auto' lets the cluster do this by itself."
 )]
-pub struct Rebalance {
+pub(super) struct Rebalance {
     /// Show the moves, and change nothing
     #[arg(long)]
     dry_run: bool,
@@ -31,7 +31,7 @@ pub struct Rebalance {
 }
 
 impl Rebalance {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(super) async fn run(self, client: &Client) -> anyhow::Result<()> {
         use types::Rebalance as Request;
         let moves = client
             .rebalance(&Request {

@@ -35,7 +35,7 @@ Put flags before IMAGE. Everything after it is passed to the task as arguments."
 
 #[derive(Args, Debug)]
 #[command(after_help = EXAMPLES)]
-pub struct Run {
+pub(super) struct Run {
     /// Automatically remove the service when the task has ended
     #[arg(long, conflicts_with = "detach")]
     rm: bool,
@@ -61,7 +61,7 @@ pub struct Run {
 }
 
 impl Run {
-    pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
+    pub(super) fn run(self, choice: &Choice) -> anyhow::Result<()> {
         let result = block_on(async { self.execute(&connect::client(choice).await?).await });
         result.map_err(one_off::with_exit_code)
     }

@@ -14,7 +14,7 @@ use clap::Subcommand;
 use minicloud_client::Client;
 
 #[derive(Subcommand)]
-pub enum Service {
+pub(super) enum Service {
     /// Create a new service, and wait until its tasks are running
     Create(Box<create::Create>),
     /// Show detailed information on one or more services
@@ -46,7 +46,7 @@ pub enum Service {
 }
 
 impl Service {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(super) async fn run(self, client: &Client) -> anyhow::Result<()> {
         match self {
             Service::Create(create) => create.run(client).await,
             Service::Inspect(inspect) => inspect.run(client).await,

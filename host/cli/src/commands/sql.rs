@@ -36,7 +36,7 @@ const SCHEMA: &str = "SELECT sql FROM sqlite_schema WHERE sql IS NOT NULL";
   minicloud sql db --export notes.db
 
 In the directory of a compose file, the name of the service in that file is enough.")]
-pub struct Sql {
+pub(super) struct Sql {
     /// Run the statements of this file, until one fails; '-' is standard input
     #[arg(short, long, value_name = "FILE", group = "work")]
     file: Option<PathBuf>,
@@ -63,7 +63,7 @@ pub struct Sql {
 }
 
 impl Sql {
-    pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
+    pub(super) fn run(self, choice: &Choice) -> anyhow::Result<()> {
         let token = match &self.token_file {
             Some(path) => Some(text_file::read(path).with_context(|| path.display().to_string())?),
             None => std::env::var("DATABASE_TOKEN").ok(),

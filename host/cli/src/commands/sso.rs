@@ -19,7 +19,7 @@ use crate::project::preview::supported;
 use crate::terminal::output::{say, warn};
 
 #[derive(Subcommand)]
-pub enum Sso {
+pub(super) enum Sso {
     /// Give an address, a domain or a group a role, routes or previews
     Allow(Allow),
     /// Show the provider, the rules, and who is signed in
@@ -45,7 +45,7 @@ pub enum Sso {
   minicloud sso set --issuer URL --client-id ID --client-secret-file secret.txt
 
 The dashboard must have a host name: see 'minicloud update --dashboard-host'.")]
-pub struct Set {
+pub(super) struct Set {
     /// URL of the provider, below which it has /.well-known/openid-configuration
     #[arg(long, value_name = "URL")]
     issuer: String,
@@ -79,7 +79,7 @@ pub struct Set {
   minicloud sso allow '*@example.com' --routes wiki.example.com --previews shop
 
 A rule replaces the earlier one for the same people. A person gets what all matching rules give.")]
-pub struct Allow {
+pub(super) struct Allow {
     /// Role in the dashboard: viewer, deployer or administrator [default: none, or deployer with --stack]
     #[arg(long, value_parser = |text: &str| text.parse::<UserRole>().map_err(|_| "use viewer, deployer or administrator"))]
     role: Option<UserRole>,
@@ -103,7 +103,7 @@ pub struct Allow {
 }
 
 impl Sso {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(super) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let current = supported(client.sso().await)?;
         match self {
             Sso::Allow(allow) => allow.run(client).await,

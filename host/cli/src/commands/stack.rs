@@ -25,7 +25,7 @@ use crate::runtime::block_on;
 use crate::terminal::output;
 
 #[derive(Subcommand)]
-pub enum Stack {
+pub(super) enum Stack {
     /// End the running deployment of a stack
     Cancel(cancel::Cancel),
     /// Print the final compose file, after merging and interpolation
@@ -52,7 +52,7 @@ pub enum Stack {
 }
 
 #[derive(Args, Debug)]
-pub struct Config {
+pub(super) struct Config {
     /// Path to a compose file, or '-' for standard input; can be repeated, later files override
     /// earlier ones
     #[arg(short, long, value_name = "FILE", required = true)]
@@ -60,7 +60,7 @@ pub struct Config {
 }
 
 #[derive(Args, Debug)]
-pub struct Ps {
+pub(super) struct Ps {
     #[command(flatten)]
     listing: TaskListing,
     /// Name of the stack
@@ -69,7 +69,7 @@ pub struct Ps {
 }
 
 #[derive(Args, Debug)]
-pub struct Services {
+pub(super) struct Services {
     #[command(flatten)]
     listing: ListFlags,
     /// Name of the stack
@@ -78,7 +78,7 @@ pub struct Services {
 }
 
 impl Stack {
-    pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
+    pub(super) fn run(self, choice: &Choice) -> anyhow::Result<()> {
         match self {
             Stack::Cancel(cancel) => {
                 block_on(async { cancel.run(&connect::client(choice).await?).await })

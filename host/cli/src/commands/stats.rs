@@ -4,7 +4,7 @@ mod live;
 mod rates;
 mod sampler;
 mod tasks;
-pub mod top;
+pub(super) mod top;
 
 use std::io::IsTerminal;
 
@@ -28,7 +28,7 @@ Examples:
   minicloud stats --no-stream worker     show the tasks of a service once
   minicloud stats --format json rng.1    print one line of JSON per second"
 )]
-pub struct Show {
+pub(super) struct Show {
     /// Measure for one second and print the result once; this is the default for a table if the
     /// output is not a terminal
     #[arg(long)]
@@ -41,7 +41,7 @@ pub struct Show {
 }
 
 impl Show {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(super) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let sampler = Sampler::new(client, &self.names);
         if let Format::Template(template) = &self.format {
             // Reports a wrong template before the first measurement.

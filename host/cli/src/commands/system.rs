@@ -21,7 +21,7 @@ const SYSUSERS_PATH: &str = "/etc/sysusers.d/minicloud.conf";
 const PACKAGED_PROGRAM: &str = "/usr/bin/minicloud";
 
 #[derive(Subcommand)]
-pub enum System {
+pub(super) enum System {
     /// Install this binary and its service; 'init' and 'join' then use the service
     Install(Scope),
     /// Write the man pages to a folder
@@ -34,14 +34,14 @@ pub enum System {
 }
 
 #[derive(Args)]
-pub struct Scope {
+pub(super) struct Scope {
     /// Use the systemd of this user instead of that of the system, which needs root
     #[arg(long)]
     user: bool,
 }
 
 impl System {
-    pub fn run(self, commands: fn() -> clap::Command) -> anyhow::Result<()> {
+    pub(super) fn run(self, commands: fn() -> clap::Command) -> anyhow::Result<()> {
         match self {
             System::Install(scope) => install(scope.service()?),
             System::Manual { folder } => fs::create_dir_all(&folder)

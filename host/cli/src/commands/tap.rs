@@ -21,7 +21,7 @@ const WARNING_INTERVAL: Duration = Duration::from_secs(1);
   minicloud tap -n 100 --format json web
 
 The duration lasts until the response begins. Paths have no query.")]
-pub struct Tap {
+pub(super) struct Tap {
     /// Stop after this number of requests
     #[arg(short = 'n', long, value_name = "N", value_parser = parse::number::<u32>)]
     count: Option<u32>,
@@ -33,7 +33,7 @@ pub struct Tap {
 }
 
 impl Tap {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(super) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let mut lines = client.tap(&self.service).await?;
         if self.format == TextOrJson::Text {
             say!(

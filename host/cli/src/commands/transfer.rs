@@ -9,7 +9,7 @@ use crate::terminal::output::say;
 #[derive(Args, Debug)]
 #[command(after_help = "Example:
   minicloud pull 127.0.0.1:5000/web:v1")]
-pub struct Pull {
+pub(super) struct Pull {
     /// Suppress progress output, and print only the digest
     #[arg(short, long)]
     quiet: bool,
@@ -24,7 +24,7 @@ pub struct Pull {
 
 The name of the image determines the registry; use 'minicloud tag' to add such a name to an image.
 Logins come from Docker's config file (~/.docker/config.json), or from the credential helper in it.")]
-pub struct Push {
+pub(super) struct Push {
     /// Suppress progress output, and print only the digest
     #[arg(short, long)]
     quiet: bool,
@@ -33,7 +33,7 @@ pub struct Push {
 }
 
 impl Pull {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(super) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let verb = if self.quiet {
             Verb::Quiet
         } else {
@@ -46,7 +46,7 @@ impl Pull {
 }
 
 impl Push {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(super) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let verb = if self.quiet {
             Verb::Quiet
         } else {

@@ -31,7 +31,7 @@ const PIECE_BYTES: usize = 256 << 10;
 
 Each node is drained, restarted and checked, and the leader comes last. If one does not return healthy, all \
 go back to the old binary. The cluster continues if this command ends.")]
-pub struct Upgrade {
+pub(super) struct Upgrade {
     /// Exit immediately instead of waiting for the end of the upgrade
     #[arg(short, long)]
     detach: bool,
@@ -43,7 +43,7 @@ pub struct Upgrade {
 }
 
 impl Upgrade {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(super) async fn run(self, client: &Client) -> anyhow::Result<()> {
         if let Some(path) = &self.file {
             let begun = begin(client, path).await?;
             say!("Upgrading to {}", begun.version);

@@ -17,7 +17,7 @@ use crate::terminal::output::{say, warn};
 use crate::terminal::shell::shell_word;
 
 #[derive(Subcommand)]
-pub enum User {
+pub(super) enum User {
     /// Give objects, such as volumes or secrets, to a stack
     Assign(stacks::Assign),
     /// List the objects that more than one stack claims
@@ -41,7 +41,7 @@ pub enum User {
   minicloud user create -q --stack shop --expires 1h release-42
 
 A viewer sees states and figures. A deployer also owns the objects of its stacks.")]
-pub struct Create {
+pub(super) struct Create {
     #[command(flatten)]
     settings: Settings,
     /// Name of the user
@@ -55,7 +55,7 @@ pub struct Create {
   minicloud user update --revoke --new-token laptop   after a machine was lost
 
 A list replaces the previous one, and '' empties it.")]
-pub struct Update {
+pub(super) struct Update {
     #[command(flatten)]
     settings: Settings,
     /// Print a new login token; an unused one becomes invalid
@@ -91,7 +91,7 @@ struct Settings {
 }
 
 impl User {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(super) async fn run(self, client: &Client) -> anyhow::Result<()> {
         match self {
             User::Assign(assign) => assign.run(client).await,
             User::Conflicts(conflicts) => conflicts.run(client).await,

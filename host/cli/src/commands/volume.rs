@@ -38,7 +38,7 @@ use restore::Restore;
 use snapshot::{CloneVolume, Snapshot};
 
 #[derive(Subcommand)]
-pub enum Volume {
+pub(super) enum Volume {
     /// Check the continuous backup of a volume
     #[command(subcommand)]
     Backup(backup::Backup),
@@ -83,7 +83,7 @@ pub enum Volume {
 #[command(after_help = "Example:
   minicloud volume create --copies 3 data
   minicloud service create --name db --mount source=data,target=/data redis")]
-pub struct Create {
+pub(super) struct Create {
     /// Driver of the volume
     #[arg(short, long, default_value = "local")]
     driver: String,
@@ -97,7 +97,7 @@ pub struct Create {
 }
 
 #[derive(Args, Debug)]
-pub struct Ls {
+pub(super) struct Ls {
     /// List the removed volumes and snapshots whose data is still kept
     #[arg(long)]
     deleted: bool,
@@ -106,7 +106,7 @@ pub struct Ls {
 }
 
 impl Volume {
-    pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
+    pub(super) fn run(self, choice: &Choice) -> anyhow::Result<()> {
         match self {
             Volume::Undelete(undelete) => undelete.run(choice),
             Volume::Ls(ls) if ls.deleted => removal::list_deleted(choice, &ls.listing),

@@ -18,7 +18,7 @@ const LOG_LINE_CHARS: usize = 200;
   minicloud why web                explain a service, and what makes it slow
   minicloud why web.2              explain one of its tasks
   minicloud why shop.example.com   explain a route")]
-pub struct Why {
+pub(super) struct Why {
     /// Output format
     #[arg(long, value_enum, default_value = "text")]
     format: TextOrJson,
@@ -27,7 +27,7 @@ pub struct Why {
 }
 
 impl Why {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(super) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let Some(name) = &self.name else {
             let problems = client.problems().await?;
             return match self.format {

@@ -9,7 +9,7 @@ use crate::input::pem_file::read_pem;
 
 #[derive(Args, Debug)]
 #[command(next_help_heading = "Certificates")]
-pub struct AcmeFlags {
+pub(crate) struct AcmeFlags {
     /// Order certificates for routes with this contact address, and accept the terms of the ACME server;
     /// none turns ACME off
     #[arg(long, value_name = "ADDRESS")]
@@ -24,7 +24,7 @@ pub struct AcmeFlags {
 }
 
 impl AcmeFlags {
-    pub fn change(self) -> anyhow::Result<AcmeChange> {
+    pub(crate) fn change(self) -> anyhow::Result<AcmeChange> {
         let empty_if = |text: String, word: &str| if text == word { String::new() } else { text };
         let roots = match self.acme_ca {
             Some(path) if path.as_os_str() == "none" => Some(String::new()),
@@ -41,7 +41,7 @@ impl AcmeFlags {
 }
 
 /// Describes the settings in one line. Returns `None` if ACME is off.
-pub fn describe(info: &Info) -> Option<String> {
+pub(crate) fn describe(info: &Info) -> Option<String> {
     let (email, directory) = (info.acme_email.as_ref()?, info.acme_directory.as_ref()?);
     Some(format!("{email} at {directory}"))
 }

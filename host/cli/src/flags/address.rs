@@ -11,11 +11,11 @@ use anyhow::{Context, bail};
 use minicloud_node_base::addresses::{DnsListen, MetricsListen};
 
 #[cfg(has_node)]
-pub use choice::Flags;
-pub use machine::Machine;
+pub(crate) use choice::Flags;
+pub(crate) use machine::Machine;
 
 /// Default port for the traffic between nodes.
-pub const NODE_PORT: u16 = 2377;
+pub(crate) const NODE_PORT: u16 = 2377;
 
 /// Default port of the DNS server. Port 53 would need root.
 const DNS_PORT: u16 = 5300;
@@ -59,7 +59,7 @@ impl Machine {
     }
 
     /// Parses the address of a manager: an IP address or a host name, with or without a port.
-    pub fn remote(&self, text: &str) -> anyhow::Result<SocketAddr> {
+    pub(crate) fn remote(&self, text: &str) -> anyhow::Result<SocketAddr> {
         let address = match literal(text, NODE_PORT) {
             Some(address) => address,
             None => self.host_address(text)?,
@@ -118,13 +118,13 @@ fn literal(text: &str, default_port: u16) -> Option<SocketAddr> {
 }
 
 /// Parses an address of this machine with a port, for clap.
-pub fn local<const DEFAULT_PORT: u16>(text: &str) -> Result<SocketAddr, String> {
+pub(crate) fn local<const DEFAULT_PORT: u16>(text: &str) -> Result<SocketAddr, String> {
     let parsed = Machine::REAL.parse(text, DEFAULT_PORT, Family::V4);
     parsed.map_err(|error| format!("{error:#}"))
 }
 
 /// Like [`local`], but an empty text, such as an unset variable, does not stand for all addresses.
-pub fn explicit<const DEFAULT_PORT: u16>(text: &str) -> Result<SocketAddr, String> {
+pub(crate) fn explicit<const DEFAULT_PORT: u16>(text: &str) -> Result<SocketAddr, String> {
     if text.bytes().all(|byte| byte.is_ascii_digit()) {
         let port = if text.is_empty() { "PORT" } else { text };
         return Err(format!("give an address, such as 127.0.0.1:{port}"));
@@ -133,12 +133,12 @@ pub fn explicit<const DEFAULT_PORT: u16>(text: &str) -> Result<SocketAddr, Strin
 }
 
 /// Parses an address of this machine, for clap. A port is accepted, but has no effect.
-pub fn local_ip(text: &str) -> Result<IpAddr, String> {
+pub(crate) fn local_ip(text: &str) -> Result<IpAddr, String> {
     local::<0>(text).map(|address| address.ip())
 }
 
 /// Parses the address of the DNS server, or `off`, for clap.
-pub fn dns(text: &str) -> Result<DnsListen, String> {
+pub(crate) fn dns(text: &str) -> Result<DnsListen, String> {
     if text == "off" {
         Ok(DnsListen::Off)
     } else {
@@ -147,7 +147,7 @@ pub fn dns(text: &str) -> Result<DnsListen, String> {
 }
 
 /// Parses the address for metrics, or `off`, for clap.
-pub fn metrics(text: &str) -> Result<MetricsListen, String> {
+pub(crate) fn metrics(text: &str) -> Result<MetricsListen, String> {
     if text == "off" {
         Ok(MetricsListen::Off)
     } else {
@@ -157,7 +157,7 @@ pub fn metrics(text: &str) -> Result<MetricsListen, String> {
 
 /// The default address of the DNS server, which serves only programs on this machine. It is the
 /// loopback address that the node listens on, so that several nodes can run on one machine.
-pub fn default_dns(listen: SocketAddr) -> DnsListen {
+pub(crate) fn default_dns(listen: SocketAddr) -> DnsListen {
     let ip = if listen.ip().is_loopback() {
         listen.ip()
     } else {

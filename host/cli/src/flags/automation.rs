@@ -8,7 +8,7 @@ use super::parse;
 
 #[derive(Args, Debug)]
 #[command(next_help_heading = "Scaling")]
-pub struct ScalingFlags {
+pub(crate) struct ScalingFlags {
     /// Let a task sleep after this time without a connection, until the next one; 0 keeps it awake [default: 0]
     #[arg(long, value_name = "TIME", value_parser = parse::duration_ms)]
     idle_timeout: Option<u64>,
@@ -22,7 +22,7 @@ pub struct ScalingFlags {
 
 #[derive(Args, Debug)]
 #[command(next_help_heading = "Schedule")]
-pub struct ScheduleFlags {
+pub(crate) struct ScheduleFlags {
     /// Run the job at these times, such as '*/5 * * * *' or @daily, or 'off'
     #[arg(long, value_name = "CRON")]
     schedule: Option<String>,
@@ -43,7 +43,7 @@ pub struct ScheduleFlags {
 }
 
 impl ScalingFlags {
-    pub fn set(self, change: &mut SettingsChange) {
+    pub(crate) fn set(self, change: &mut SettingsChange) {
         change.idle_timeout_ms = self.idle_timeout;
         change.automation.autoscale = self.autoscale;
         change.automation.autoscale_cpu_percent = self.autoscale_cpu;
@@ -51,7 +51,7 @@ impl ScalingFlags {
 }
 
 impl ScheduleFlags {
-    pub fn set(self, change: &mut SettingsChange) {
+    pub(crate) fn set(self, change: &mut SettingsChange) {
         let change = &mut change.automation;
         (change.schedule, change.timezone) = (self.schedule, self.timezone);
         (change.overlap, change.time_limit_ms, change.catches_up) =

@@ -8,7 +8,7 @@ use minicloud_core::pem;
 use minicloud_core::spec::{Egress, EgressChange, EgressRule};
 
 #[derive(Args, Clone, Debug, Default)]
-pub struct EgressFlags {
+pub(crate) struct EgressFlags {
     /// What tasks may connect to outside the cluster: none, public, default (the rules of the cluster),
     /// NAME[:PORT], *.NAME[:PORT] or ADDRESS[/PREFIX][:PORT]; can be repeated, and the list replaces
     /// the current rules
@@ -27,7 +27,7 @@ enum Authority {
 }
 
 impl EgressFlags {
-    pub fn change(self) -> EgressChange {
+    pub(crate) fn change(self) -> EgressChange {
         let mut change = EgressChange {
             rules: self.egress,
             ..EgressChange::default()
@@ -58,7 +58,7 @@ fn authority(path: &str) -> Result<Authority, String> {
 }
 
 /// Describes the settings in one line.
-pub fn describe(egress: &Egress) -> String {
+pub(crate) fn describe(egress: &Egress) -> String {
     let rules = egress.rules_text();
     match egress.authorities.len() {
         0 => rules,

@@ -9,7 +9,7 @@ use super::parse;
 
 #[derive(Args, Debug)]
 #[command(next_help_heading = "Routes")]
-pub struct HttpsFlags {
+pub(crate) struct HttpsFlags {
     /// Port on which nodes redirect to HTTPS [default: 80]
     #[arg(long, value_name = "PORT", value_parser = parse::port_number)]
     http_port: Option<u16>,
@@ -43,20 +43,20 @@ struct Ranges(Vec<AddressRange>);
 struct Selector(Option<Constraint>);
 
 impl HttpsFlags {
-    pub fn clients_change(&self) -> RouteClientsChange {
+    pub(crate) fn clients_change(&self) -> RouteClientsChange {
         let joined = |values: &[Ranges]| {
             let all = values.iter().flat_map(|ranges| &ranges.0);
             (!values.is_empty()).then(|| all.copied().collect())
         };
 
-        let mut change = RouteClientsChange {
+        RouteClientsChange {
             trusted_proxies: joined(&self.trusted_proxies),
             proxy_protocol: joined(&self.proxy_protocol),
             rate_limit: self.route_rate_limit,
         }
     }
 
-    pub fn change(self) -> HttpsChange {
+    pub(crate) fn change(self) -> HttpsChange {
         let changes_nodes = !self.route_nodes.is_empty();
         let constraints = self
             .route_nodes
@@ -104,7 +104,7 @@ fn ranges(text: &str) -> Result<Ranges, String> {
 }
 
 /// Describes the settings in one line.
-pub fn describe(settings: &HttpsSettings) -> String {
+pub(crate) fn describe(settings: &HttpsSettings) -> String {
     let RoutePorts { http, https } = settings.ports;
     if settings.nodes.is_empty() {
         return format!("{http} and {https}, on all nodes");
@@ -115,7 +115,7 @@ pub fn describe(settings: &HttpsSettings) -> String {
 }
 
 /// Describes the rate limit and the proxies in one line. Returns `None` if nothing is set.
-pub fn describe_clients(clients: &RouteClients) -> Option<String> {
+pub(crate) fn describe_clients(clients: &RouteClients) -> Option<String> {
     let mut parts = Vec::new();
     if clients.rate_limit.get().is_some() {
         parts.push(format!("rate limit {}", clients.rate_limit));

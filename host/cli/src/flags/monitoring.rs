@@ -7,7 +7,7 @@ use super::parse;
 
 #[derive(Args, Debug)]
 #[command(next_help_heading = "Monitoring")]
-pub struct MonitoringFlags {
+pub(crate) struct MonitoringFlags {
     /// Host name at which the nodes serve the dashboard by HTTPS, or 'off'
     #[arg(long, value_name = "HOST", value_parser = text_or_off())]
     dashboard_host: Option<String>,
@@ -27,7 +27,7 @@ pub struct MonitoringFlags {
 }
 
 impl MonitoringFlags {
-    pub fn change(&self) -> MonitoringChange {
+    pub(crate) fn change(&self) -> MonitoringChange {
         MonitoringChange {
             otlp_endpoint: self.otlp_endpoint.clone(),
             traces_per_second: self.traces_per_second,
@@ -37,7 +37,7 @@ impl MonitoringFlags {
     }
 }
 
-pub fn describe_otlp(settings: &MonitoringSettings) -> Option<String> {
+pub(crate) fn describe_otlp(settings: &MonitoringSettings) -> Option<String> {
     let endpoint = settings.otlp_endpoint.as_ref()?;
     Some(match settings.traces_per_second {
         0 => format!("{endpoint}, without traces"),

@@ -8,7 +8,7 @@ use crate::terminal::output::{print_error, say, warn};
 
 /// The arguments of `rm NAME…` for objects that have a name.
 #[derive(Args, Debug)]
-pub struct Rm {
+pub(crate) struct Rm {
     /// Names or IDs
     #[arg(required = true, value_name = "NAME")]
     names: Vec<String>,
@@ -16,7 +16,7 @@ pub struct Rm {
 
 impl Rm {
     /// Removes each object and prints its name.
-    pub async fn run(
+    pub(crate) async fn run(
         &self,
         remove: impl AsyncFn(&str) -> Result<Changed, ClientError>,
     ) -> anyhow::Result<()> {
@@ -30,7 +30,7 @@ impl Rm {
 }
 
 /// Calls `act` for every name. Prints all errors except the last one, which it returns.
-pub async fn each(
+pub(crate) async fn each(
     names: &[String],
     mut act: impl AsyncFnMut(&str) -> anyhow::Result<()>,
 ) -> anyhow::Result<()> {

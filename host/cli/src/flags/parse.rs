@@ -15,21 +15,21 @@ mod weight;
 use std::str::FromStr;
 
 use ipnet::Ipv4Net;
-pub use minicloud_core::units::{parse_duration_ms as duration_ms, parse_size as size};
+pub(crate) use minicloud_core::units::{parse_duration_ms as duration_ms, parse_size as size};
 
-pub use amount::{cpu, ratio};
-pub use availability::availability;
-pub use file_use::file_use;
-pub use health::health_http;
-pub use key_value::{EnvArg, KeyValue, env, env_file, key_value, resolve_env, scale};
-pub use mount::{AnyMount, any_mount, split_mounts};
-pub use port::{Ports, publish, target_port};
-pub use since::{Since, since};
-pub use token::token;
-pub use weight::{Weight, weight};
+pub(crate) use amount::{cpu, ratio};
+pub(crate) use availability::availability;
+pub(crate) use file_use::file_use;
+pub(crate) use health::health_http;
+pub(crate) use key_value::{EnvArg, KeyValue, env, env_file, key_value, resolve_env, scale};
+pub(crate) use mount::{AnyMount, any_mount, split_mounts};
+pub(crate) use port::{Ports, publish, target_port};
+pub(crate) use since::{Since, since};
+pub(crate) use token::token;
+pub(crate) use weight::{Weight, weight};
 
 /// Parses a boolean, in every spelling that the flags of Docker accept.
-pub fn boolean(text: &str) -> Result<bool, String> {
+pub(crate) fn boolean(text: &str) -> Result<bool, String> {
     match text {
         "true" | "True" | "TRUE" | "t" | "T" | "1" => Ok(true),
         "false" | "False" | "FALSE" | "f" | "F" | "0" => Ok(false),
@@ -38,7 +38,7 @@ pub fn boolean(text: &str) -> Result<bool, String> {
 }
 
 /// Parses a non-negative integer.
-pub fn number<T: FromStr>(text: &str) -> Result<T, String> {
+pub(crate) fn number<T: FromStr>(text: &str) -> Result<T, String> {
     let has_only_digits = text.bytes().all(|c| c.is_ascii_digit());
     text.parse()
         .ok()
@@ -47,7 +47,7 @@ pub fn number<T: FromStr>(text: &str) -> Result<T, String> {
 }
 
 /// Parses a port from 1 to 65535.
-pub fn port_number(text: &str) -> Result<u16, String> {
+pub(crate) fn port_number(text: &str) -> Result<u16, String> {
     text.parse()
         .ok()
         .filter(|port| *port > 0)
@@ -55,13 +55,13 @@ pub fn port_number(text: &str) -> Result<u16, String> {
 }
 
 /// Parses an IPv4 subnet.
-pub fn subnet(text: &str) -> Result<Ipv4Net, String> {
+pub(crate) fn subnet(text: &str) -> Result<Ipv4Net, String> {
     text.parse()
         .map_err(|_| format!("invalid subnet '{text}': use for example 10.9.0.0/16"))
 }
 
 /// Splits `text` into words as a shell does: quotes keep spaces together. `#` starts no comment.
-pub fn words(text: &str) -> Result<Vec<String>, String> {
+pub(crate) fn words(text: &str) -> Result<Vec<String>, String> {
     minicloud_compose::split_words(text)
         .ok_or_else(|| format!("unclosed quote in '{text}': use for example \"--port 6380\""))
 }

@@ -12,7 +12,7 @@ use super::parse;
 
 /// Whether a command waits for the service to converge, and whether it shows the progress.
 #[derive(Args, Clone, Copy, Debug, Default)]
-pub struct WaitFlags {
+pub(crate) struct WaitFlags {
     /// Exit immediately instead of waiting for the service to converge
     #[arg(short, long)]
     pub detach: bool,
@@ -23,7 +23,7 @@ pub struct WaitFlags {
 
 impl WaitFlags {
     /// Wait without progress output.
-    pub const QUIET: WaitFlags = WaitFlags {
+    pub(crate) const QUIET: WaitFlags = WaitFlags {
         detach: false,
         quiet: true,
     };
@@ -31,7 +31,7 @@ impl WaitFlags {
 
 /// The groups of flags that have a heading in the help.
 #[derive(Args, Debug)]
-pub struct ServiceFlags {
+pub(crate) struct ServiceFlags {
     #[command(flatten)]
     resources: ResourceFlags,
     #[command(flatten)]
@@ -49,7 +49,7 @@ pub struct ServiceFlags {
 }
 
 impl ServiceFlags {
-    pub fn change(self) -> ServiceChange {
+    pub(crate) fn change(self) -> ServiceChange {
         let mut change = self.resources.change();
         change.health = self.health.change();
         change.stop_grace_ms = self.restart.stop_grace_period;
@@ -67,7 +67,7 @@ impl ServiceFlags {
 
 #[derive(Args, Clone, Copy, Debug, Default)]
 #[command(next_help_heading = "Resources")]
-pub struct ResourceFlags {
+pub(crate) struct ResourceFlags {
     /// Limit the memory of a task, for example to 64m [default: 256m]
     #[arg(long, value_name = "BYTES", value_parser = parse::size)]
     limit_memory: Option<u64>,
@@ -95,7 +95,7 @@ pub struct ResourceFlags {
 }
 
 impl ResourceFlags {
-    pub fn change(self) -> ServiceChange {
+    pub(crate) fn change(self) -> ServiceChange {
         let mut change = ServiceChange {
             limit_memory_bytes: self.limit_memory,
             limit_cpu_millis: self.limit_cpu,
@@ -270,7 +270,7 @@ impl RollbackFlags {
 
 /// Warnings about arguments after the image that are also flags of `Command`. They are passed to
 /// the tasks, but the user may have meant them for the command.
-pub fn misplaced_flags<Command: Args>(image: &str, args: &[String]) -> Vec<String> {
+pub(crate) fn misplaced_flags<Command: Args>(image: &str, args: &[String]) -> Vec<String> {
     let command = Command::augment_args(clap::Command::new("command"));
     let is_flag = |name: &str| {
         command
@@ -291,7 +291,7 @@ pub fn misplaced_flags<Command: Args>(image: &str, args: &[String]) -> Vec<Strin
     warnings
 }
 
-pub fn mode() -> impl TypedValueParser<Value = Mode> {
+pub(crate) fn mode() -> impl TypedValueParser<Value = Mode> {
     PossibleValuesParser::new(["replicated", "global", "replicated-job", "global-job"]).map(
         |text| match text.as_str() {
             "global" => Mode::Global,
@@ -302,7 +302,7 @@ pub fn mode() -> impl TypedValueParser<Value = Mode> {
     )
 }
 
-pub fn endpoint_mode() -> impl TypedValueParser<Value = EndpointMode> {
+pub(crate) fn endpoint_mode() -> impl TypedValueParser<Value = EndpointMode> {
     PossibleValuesParser::new(["vip", "dnsrr"]).map(|text| {
         if text == "vip" {
             EndpointMode::Vip

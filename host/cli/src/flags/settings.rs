@@ -30,7 +30,7 @@ struct CommonSettings {
 
 /// The flags of `service create` and `run`, which give a list its first entries.
 #[derive(Args, Debug)]
-pub struct CreateSettings {
+pub(crate) struct CreateSettings {
     #[command(flatten)]
     common: CommonSettings,
     /// Resolve a name to this address in the tasks; can be repeated
@@ -40,7 +40,7 @@ pub struct CreateSettings {
 
 /// The flags of `service update`, which add and remove entries.
 #[derive(Args, Debug)]
-pub struct UpdateSettings {
+pub(crate) struct UpdateSettings {
     #[command(flatten)]
     common: CommonSettings,
     /// Resolve a name to this address in the tasks
@@ -62,14 +62,14 @@ impl CommonSettings {
 }
 
 impl CreateSettings {
-    pub fn set(self, change: &mut ServiceChange) {
+    pub(crate) fn set(self, change: &mut ServiceChange) {
         self.common.set(change);
         change.settings.hosts_add = self.host;
     }
 }
 
 impl UpdateSettings {
-    pub fn set(self, change: &mut ServiceChange) {
+    pub(crate) fn set(self, change: &mut ServiceChange) {
         self.common.set(change);
         change.settings.hosts_add = self.host_add;
         change.settings.hosts_rm = self.host_rm;

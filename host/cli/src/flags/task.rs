@@ -11,7 +11,7 @@ use super::parse::{self, EnvArg, KeyValue, Ports};
 use super::settings::CreateSettings;
 
 #[derive(Args, Debug)]
-pub struct TaskFlags {
+pub(crate) struct TaskFlags {
     /// Attach the tasks to a network; can be repeated
     #[arg(long, value_name = "NETWORK")]
     network: Vec<String>,
@@ -62,7 +62,7 @@ pub struct TaskFlags {
 impl TaskFlags {
     /// The request for the API. It contains the image as the user typed it, and `change` for the
     /// other flags.
-    pub fn request(mut self, mut change: ServiceChange) -> anyhow::Result<CreateService> {
+    pub(crate) fn request(mut self, mut change: ServiceChange) -> anyhow::Result<CreateService> {
         if let Some(server) = &self.external {
             let published = self.publish.iter().flat_map(|ports| &ports.0);
             self.command = [

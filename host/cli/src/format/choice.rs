@@ -6,24 +6,25 @@ use clap::builder::{PossibleValue, StringValueParser, TypedValueParser, ValuePar
 use super::render::one_line;
 use super::template::Template;
 
-pub const FORMAT_HELP: &str = "Output format: table, json, or a Go template such as '{{json .}}'";
+pub(crate) const FORMAT_HELP: &str =
+    "Output format: table, json, or a Go template such as '{{json .}}'";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Format {
+pub(crate) enum Format {
     Table,
     Json,
     Template(Template),
 }
 
 impl Format {
-    pub fn is_template(&self) -> bool {
+    pub(crate) fn is_template(&self) -> bool {
         matches!(self, Format::Template(_))
     }
 }
 
 /// The value of `--format` for a command that prints sentences.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-pub enum TextOrJson {
+pub(crate) enum TextOrJson {
     Text,
     Json,
 }
@@ -43,7 +44,7 @@ fn parse(text: String) -> Result<Format, String> {
 
 /// Accepts templates, and offers the two names to the completion of shells.
 #[derive(Clone)]
-pub struct FormatParser;
+pub(crate) struct FormatParser;
 
 impl ValueParserFactory for Format {
     type Parser = FormatParser;

@@ -6,16 +6,16 @@ mod cluster;
 mod image;
 mod resources;
 mod service;
-pub mod values;
+pub(crate) mod values;
 
 use serde::{Serialize, Serializer};
 
-pub use cluster::inactive_info;
-pub use resources::ListedVolume;
+pub(crate) use cluster::inactive_info;
+pub(crate) use resources::ListedVolume;
 
 /// An object with facts that only templates show, and that need further requests to the node. Tables
 /// and JSON show just the object.
-pub struct With<T, E> {
+pub(crate) struct With<T, E> {
     pub object: T,
     pub extra: E,
 }

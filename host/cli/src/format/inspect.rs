@@ -13,7 +13,7 @@ use crate::terminal::output::say;
 
 /// The arguments of `inspect NAME…` for objects that have a name.
 #[derive(Args, Debug)]
-pub struct Inspect {
+pub(crate) struct Inspect {
     #[command(flatten)]
     inspecting: InspectFlags,
     /// Names or IDs
@@ -24,7 +24,7 @@ pub struct Inspect {
 impl Inspect {
     /// Prints the objects. `pretty` also gets the current time, in milliseconds since the Unix
     /// epoch.
-    pub async fn run<T: Serialize + Object>(
+    pub(crate) async fn run<T: Serialize + Object>(
         &self,
         get: impl AsyncFn(&str) -> Result<T, ClientError>,
         pretty: impl Fn(&T, u64) -> String,
@@ -41,7 +41,7 @@ impl Inspect {
 }
 
 #[derive(Args, Debug)]
-pub struct InspectFlags {
+pub(crate) struct InspectFlags {
     /// Print in a format that is easy to read, like --format table
     #[arg(long, conflicts_with = "format")]
     pretty: bool,
@@ -52,11 +52,11 @@ pub struct InspectFlags {
 }
 
 impl InspectFlags {
-    pub fn has_template(&self) -> bool {
+    pub(crate) fn has_template(&self) -> bool {
         self.format.is_template()
     }
 
-    pub async fn run<T: Serialize + Object>(
+    pub(crate) async fn run<T: Serialize + Object>(
         &self,
         names: &[String],
         get: impl AsyncFn(&str) -> anyhow::Result<T>,
@@ -73,7 +73,7 @@ impl InspectFlags {
         outcome
     }
 
-    pub fn print<T: Serialize + Object>(
+    pub(crate) fn print<T: Serialize + Object>(
         &self,
         objects: &[T],
         pretty: impl Fn(&T) -> String,
@@ -93,7 +93,7 @@ impl InspectFlags {
 }
 
 /// Labels on one line, such as `disk=ssd, rack`.
-pub fn labels(labels: &Labels) -> String {
+pub(crate) fn labels(labels: &Labels) -> String {
     let mut texts = Vec::new();
     for (key, value) in labels {
         texts.push(if value.is_empty() {

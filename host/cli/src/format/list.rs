@@ -10,7 +10,7 @@ use super::template::Row;
 use crate::terminal::output::say;
 
 /// An object that an `ls` command shows in one row.
-pub trait Listed: Serialize {
+pub(crate) trait Listed: Serialize {
     const COLUMNS: &'static [&'static str];
     /// The keys that `--filter` accepts.
     const FILTERS: &'static [&'static str];
@@ -43,12 +43,12 @@ impl<T: Listed, E> Listed for With<T, E> {
 
 /// The value of a `--filter` flag: `KEY=VALUE`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Filter {
+pub(crate) struct Filter {
     pub key: String,
     pub value: String,
 }
 
-pub fn filter(text: &str) -> Result<Filter, String> {
+pub(crate) fn filter(text: &str) -> Result<Filter, String> {
     match text.split_once('=') {
         Some((key, value)) if !key.is_empty() => Ok(Filter {
             key: key.to_owned(),
@@ -61,7 +61,7 @@ pub fn filter(text: &str) -> Result<Filter, String> {
 }
 
 /// Whether a row passes the filters: for each key, it must match at least one of the given values.
-pub fn passes(filters: &[Filter], fits: impl Fn(&str, &str) -> bool) -> bool {
+pub(crate) fn passes(filters: &[Filter], fits: impl Fn(&str, &str) -> bool) -> bool {
     filters.iter().all(|filter| {
         filters
             .iter()
@@ -70,7 +70,7 @@ pub fn passes(filters: &[Filter], fits: impl Fn(&str, &str) -> bool) -> bool {
 }
 
 /// Fails if the command does not know the key of a filter.
-pub fn check(filters: &[Filter], known: &[&str]) -> anyhow::Result<()> {
+pub(crate) fn check(filters: &[Filter], known: &[&str]) -> anyhow::Result<()> {
     for Filter { key, value } in filters {
         if !known.contains(&key.as_str()) {
             bail!(
@@ -83,7 +83,7 @@ pub fn check(filters: &[Filter], known: &[&str]) -> anyhow::Result<()> {
 }
 
 #[derive(Args, Debug)]
-pub struct ListFlags {
+pub(crate) struct ListFlags {
     /// Print only IDs
     #[arg(short, long)]
     quiet: bool,
@@ -95,11 +95,11 @@ pub struct ListFlags {
 }
 
 impl ListFlags {
-    pub fn check<T: Listed>(&self) -> anyhow::Result<()> {
+    pub(crate) fn check<T: Listed>(&self) -> anyhow::Result<()> {
         check(&self.filter, T::FILTERS)
     }
 
-    pub fn print<T: Listed + Row>(&self, mut rows: Vec<T>) -> anyhow::Result<()> {
+    pub(crate) fn print<T: Listed + Row>(&self, mut rows: Vec<T>) -> anyhow::Result<()> {
         self.check::<T>()?;
         rows.retain(|row| passes(&self.filter, |key, value| row.fits(key, value)));
 
@@ -117,17 +117,17 @@ impl ListFlags {
     }
 
     /// Whether a person reads the whole list, so that further details can follow it.
-    pub fn is_overview(&self) -> bool {
+    pub(crate) fn is_overview(&self) -> bool {
         !self.quiet && self.filter.is_empty() && matches!(self.format, Format::Table)
     }
 
     /// Whether it prints more than the handles.
-    pub fn shows_details(&self) -> bool {
+    pub(crate) fn shows_details(&self) -> bool {
         !self.quiet || self.format.is_template()
     }
 
     /// Prints rows whose templates need more facts. `look_up` is called only for a template.
-    pub async fn print_with<T: Listed, E>(
+    pub(crate) async fn print_with<T: Listed, E>(
         &self,
         objects: Vec<T>,
         look_up: impl AsyncFn(&T) -> Option<E>,

@@ -1,22 +1,22 @@
 //! Formats the output of commands: tables in the layout of Docker, and JSON.
-pub mod dashboard;
-pub mod image;
-pub mod service;
+pub(crate) mod dashboard;
+pub(crate) mod image;
+pub(crate) mod service;
 mod text;
 mod values;
-pub mod volume;
+pub(crate) mod volume;
 
 use comfy_table::{ContentArrangement, Table, presets};
 use serde::Serialize;
 
 use crate::terminal::output::say;
 
-pub use crate::terminal::output::one_line;
-pub use text::{capitalised, shortened};
-pub use values::{ago, cores, duration, iso_time, milliseconds_now, ports};
+pub(crate) use crate::terminal::output::one_line;
+pub(crate) use text::{capitalised, shortened};
+pub(crate) use values::{ago, cores, duration, iso_time, milliseconds_now, ports};
 
 /// The line for a setting that differs, below that of its service.
-pub fn difference(setting: &minicloud_client::types::SettingDifference) -> String {
+pub(crate) fn difference(setting: &minicloud_client::types::SettingDifference) -> String {
     let [old, new] = [&setting.old, &setting.new].map(|value| value.as_deref().unwrap_or("none"));
     format!("    {}: {old} -> {new}", setting.name)
 }
@@ -25,7 +25,7 @@ pub fn difference(setting: &minicloud_client::types::SettingDifference) -> Strin
 const COLUMN_GAP: u16 = 3;
 
 /// A table with headings, in which each column is as wide as its longest cell.
-pub fn table(columns: &[&str], rows: Vec<Vec<String>>) -> String {
+pub(crate) fn table(columns: &[&str], rows: Vec<Vec<String>>) -> String {
     let mut table = Table::new();
     table
         .load_style(presets::NOTHING)
@@ -46,7 +46,7 @@ pub fn table(columns: &[&str], rows: Vec<Vec<String>>) -> String {
 ///
 /// If the table is too wide, the columns in `removable` are left out one by one, in their order,
 /// until it fits.
-pub fn fitted(
+pub(crate) fn fitted(
     columns: &[&str],
     mut rows: Vec<Vec<String>>,
     removable: impl IntoIterator<Item = &'static str>,
@@ -74,13 +74,13 @@ pub fn fitted(
 }
 
 /// Prints `value` as indented JSON.
-pub fn print_json(value: &impl Serialize) -> anyhow::Result<()> {
+pub(crate) fn print_json(value: &impl Serialize) -> anyhow::Result<()> {
     say!("{}", serde_json::to_string_pretty(value)?);
     Ok(())
 }
 
 /// Lines with a name and its value. The values are aligned, and empty ones are left out.
-pub fn facts(facts: &[(&str, String)]) -> String {
+pub(crate) fn facts(facts: &[(&str, String)]) -> String {
     let facts: Vec<_> = facts
         .iter()
         .filter(|(_, value)| !value.is_empty())

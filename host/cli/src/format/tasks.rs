@@ -30,7 +30,7 @@ const NAME_COLUMN: usize = 1;
 const FILTERS: &[&str] = &["id", "name", "node", "desired-state"];
 
 #[derive(Args, Debug)]
-pub struct TaskListing {
+pub(crate) struct TaskListing {
     /// Print only IDs
     #[arg(short, long)]
     quiet: bool,
@@ -62,16 +62,16 @@ impl Row for Cells {
 
 impl TaskListing {
     /// Checks the filters before any request to the node.
-    pub fn check(&self) -> anyhow::Result<()> {
+    pub(crate) fn check(&self) -> anyhow::Result<()> {
         check(&self.filter, FILTERS)
     }
 
     /// Whether the output is for people, and not narrowed by a filter.
-    pub fn is_overview(&self) -> bool {
+    pub(crate) fn is_overview(&self) -> bool {
         !self.quiet && self.filter.is_empty() && matches!(self.format, Format::Table)
     }
 
-    pub fn print(&self, mut tasks: Vec<TaskSummary>) -> anyhow::Result<()> {
+    pub(crate) fn print(&self, mut tasks: Vec<TaskSummary>) -> anyhow::Result<()> {
         tasks.retain(|task| passes(&self.filter, |key, value| fits(task, key, value)));
         sort(&mut tasks);
 
@@ -162,7 +162,7 @@ fn short_error(error: &str) -> String {
 }
 
 /// The current state of a task, such as `Running 3 seconds ago (healthy)`.
-pub fn current(task: &TaskSummary, now_ms: u64) -> String {
+pub(crate) fn current(task: &TaskSummary, now_ms: u64) -> String {
     if task.is_sleeping {
         return format!("Sleeping (started {})", ago(task.since_ms, now_ms));
     }

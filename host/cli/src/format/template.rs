@@ -24,7 +24,7 @@ use super::render::shortened;
 use crate::terminal::output::{self, shown};
 use columns::Columns;
 pub(crate) use record::record;
-pub use record::{Column, Field, Object, Record, Row};
+pub(crate) use record::{Column, Field, Object, Record, Row};
 use scope::{Headings, Scope};
 
 /// Maximum length of a template.
@@ -42,7 +42,7 @@ const NAME: &str = "format";
 
 /// The text of a template. It is parsed when the fields are known, so that errors can name them.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Template {
+pub(crate) struct Template {
     source: String,
     /// Whether the text started with `table`. The output then has headings and aligned columns.
     is_table: bool,
@@ -56,7 +56,7 @@ enum Backslashes {
 }
 
 /// Applies a template to objects of one kind.
-pub struct Printer {
+pub(crate) struct Printer {
     program: gotmpl::Template,
     scope: Arc<Mutex<Scope>>,
     /// `None` unless the output is a table.
@@ -68,7 +68,7 @@ pub struct Printer {
 }
 
 impl Template {
-    pub fn new(text: &str) -> Template {
+    pub(crate) fn new(text: &str) -> Template {
         let table = text.strip_prefix("table");
         Template {
             source: table.unwrap_or(text).to_owned(),
@@ -76,17 +76,17 @@ impl Template {
         }
     }
 
-    pub fn is_table(&self) -> bool {
+    pub(crate) fn is_table(&self) -> bool {
         self.is_table
     }
 
     /// Prints a line for each row of a list.
-    pub fn print_rows<T: Row>(&self, rows: &[T]) -> anyhow::Result<()> {
+    pub(crate) fn print_rows<T: Row>(&self, rows: &[T]) -> anyhow::Result<()> {
         output::text(&self.rows(rows)?)
     }
 
     /// The lines for the rows of a list. A mistake in the template is an error even without rows.
-    pub fn rows<T: Row>(&self, rows: &[T]) -> anyhow::Result<String> {
+    pub(crate) fn rows<T: Row>(&self, rows: &[T]) -> anyhow::Result<String> {
         let headings = T::FIELDS.iter().map(|(name, heading, _)| (*name, *heading));
         let headings: Headings = headings.collect();
         let sample = Record::of_headings(&headings);
@@ -96,7 +96,7 @@ impl Template {
     }
 
     /// Prints a line for each object.
-    pub fn print_objects<T: Object>(&self, objects: &[T]) -> anyhow::Result<()> {
+    pub(crate) fn print_objects<T: Object>(&self, objects: &[T]) -> anyhow::Result<()> {
         match objects.first() {
             Some(first) => self.printer(first)?.print(objects),
             None => Ok(()),
@@ -104,7 +104,7 @@ impl Template {
     }
 
     /// A printer for objects like `sample`.
-    pub fn printer(&self, sample: &impl Object) -> anyhow::Result<Printer> {
+    pub(crate) fn printer(&self, sample: &impl Object) -> anyhow::Result<Printer> {
         let backslashes = if self.is_table {
             Backslashes::Replaced
         } else {
@@ -160,7 +160,7 @@ impl Printer {
     }
 
     /// Prints a line for each object. A table has its headings only before the first objects.
-    pub fn print<T: Object>(&mut self, objects: &[T]) -> anyhow::Result<()> {
+    pub(crate) fn print<T: Object>(&mut self, objects: &[T]) -> anyhow::Result<()> {
         output::text(&self.lines(objects.iter().map(Object::record))?)
     }
 

@@ -15,14 +15,14 @@ const MODULE_HEADER: &[u8] = b"\0asm\x01\0\0\0";
 
 /// The argument as the user typed it.
 #[derive(Debug, PartialEq, Eq)]
-pub enum ImageArgument {
+pub(crate) enum ImageArgument {
     Name(String),
     File(PathBuf),
 }
 
 /// The image as the API expects it.
 #[derive(Debug, PartialEq, Eq)]
-pub struct ResolvedImage {
+pub(crate) struct ResolvedImage {
     pub image: String,
     /// The name to show if `image` is a digest.
     pub name: Option<String>,
@@ -32,7 +32,7 @@ impl ImageArgument {
     /// Decides whether `text` is a name or a path. A word of letters, digits, `-` and `_` is always
     /// a name. A path begins with `/`, `.` or `~`, ends with `.wasm`, refers to an existing file,
     /// or has a `/` but is not a valid name.
-    pub fn new(text: &str) -> Self {
+    pub(crate) fn new(text: &str) -> Self {
         let is_word = text
             .bytes()
             .all(|c| c.is_ascii_alphanumeric() || c == b'-' || c == b'_');
@@ -52,7 +52,7 @@ impl ImageArgument {
     }
 
     /// Pulls an image from its registry, or uploads a file to the cluster, if necessary.
-    pub async fn resolve(self, client: &Client) -> anyhow::Result<ResolvedImage> {
+    pub(crate) async fn resolve(self, client: &Client) -> anyhow::Result<ResolvedImage> {
         match self {
             ImageArgument::Name(name) if name.trim().is_empty() => {
                 bail!(
@@ -97,7 +97,7 @@ impl ImageArgument {
     }
 }
 
-pub fn has_registry(name: &str) -> bool {
+pub(crate) fn has_registry(name: &str) -> bool {
     name.parse::<Reference>()
         .is_ok_and(|reference| reference.registry.is_some())
 }
@@ -125,7 +125,7 @@ async fn component(path: &Path, client: &Client) -> anyhow::Result<Vec<u8>> {
 }
 
 /// Checks that there is a file that could be a component.
-pub fn check_file(path: &Path) -> anyhow::Result<()> {
+pub(crate) fn check_file(path: &Path) -> anyhow::Result<()> {
     let shown = path.display();
     let metadata = match std::fs::metadata(path) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => {

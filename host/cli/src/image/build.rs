@@ -19,18 +19,22 @@ use crate::terminal::output::escaped;
 const QUIET_TIME: Duration = Duration::from_secs(1);
 
 /// Builds a component from a file or a directory.
-pub async fn build(client: &Client, context: &Path, options: &Options) -> anyhow::Result<Built> {
+pub(crate) async fn build(
+    client: &Client,
+    context: &Path,
+    options: &Options,
+) -> anyhow::Result<Built> {
     let plan = minicloud_build::plan(context, options)?;
     minicloud_build::build(plan, job(options, client.data_dir())).await
 }
 
-pub fn job(options: &Options, data_dir: &Path) -> Job {
+pub(crate) fn job(options: &Options, data_dir: &Path) -> Job {
     Job::new(&options.args, data_dir, &StandardError)
 }
 
 /// Imports a built component as an image on the node. It replaces an image with the same name.
 /// Fails if the node cannot run the component.
-pub async fn import(
+pub(crate) async fn import(
     client: &Client,
     reference: &Reference,
     context: &Path,

@@ -6,7 +6,7 @@ use minicloud_core::spec::Mount;
 const REDIS: (&str, &str) = ("redis", "/data");
 
 /// `image` is a name or a digest. If the node does not know it, the request for the service reports that.
-pub async fn warnings(
+pub(crate) async fn warnings(
     client: &Client,
     image: &str,
     mounts: &[Mount],

@@ -13,7 +13,7 @@ use crate::terminal::output::{escaped, warn};
 
 /// The label of the progress bar.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Verb {
+pub(crate) enum Verb {
     Pulling,
     Pushing,
     /// Shows no progress bar.
@@ -21,20 +21,20 @@ pub enum Verb {
 }
 
 /// Pushes an image to its registry.
-pub async fn push(client: &Client, image: &str, verb: Verb) -> anyhow::Result<ImageDetail> {
+pub(crate) async fn push(client: &Client, image: &str, verb: Verb) -> anyhow::Result<ImageDetail> {
     let request = request(image, false).await;
     follow(client.push_image(&request).await?, image, verb).await
 }
 
 /// Pulls an image from its registry. Fails if the registry does not answer.
-pub async fn pull(client: &Client, image: &str, verb: Verb) -> anyhow::Result<ImageDetail> {
+pub(crate) async fn pull(client: &Client, image: &str, verb: Verb) -> anyhow::Result<ImageDetail> {
     let request = request(image, false).await;
     follow(client.pull_image(&request).await?, image, verb).await
 }
 
 /// Pulls an image from its registry. If the registry is not available, this returns the image that
 /// the node already has under this name.
-pub async fn resolve(client: &Client, image: &str) -> anyhow::Result<ImageDetail> {
+pub(crate) async fn resolve(client: &Client, image: &str) -> anyhow::Result<ImageDetail> {
     let request = request(image, true).await;
     follow(client.pull_image(&request).await?, image, Verb::Pulling).await
 }

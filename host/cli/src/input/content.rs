@@ -9,7 +9,7 @@ use minicloud_core::spec::FileKind;
 
 /// Reads the content of a file, or standard input for '-'. Reading stops once the content is too
 /// large, because a source such as a pipe may never end.
-pub fn read(kind: FileKind, name: &str, path: &Path) -> anyhow::Result<Vec<u8>> {
+pub(crate) fn read(kind: FileKind, name: &str, path: &Path) -> anyhow::Result<Vec<u8>> {
     let bytes_max = match kind {
         FileKind::Secret => SECRET_BYTES_MAX,
         FileKind::Config => CONFIG_BYTES_MAX,

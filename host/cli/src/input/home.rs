@@ -3,12 +3,12 @@ use std::path::PathBuf;
 
 use anyhow::Context;
 
-pub fn folder() -> anyhow::Result<PathBuf> {
+pub(crate) fn folder() -> anyhow::Result<PathBuf> {
     variable("HOME").context("HOME is not set; set it to your home folder")
 }
 
 /// The folder for the settings of all programs, as the XDG Base Directory Specification defines it.
-pub fn config_folder() -> anyhow::Result<PathBuf> {
+pub(crate) fn config_folder() -> anyhow::Result<PathBuf> {
     match variable("XDG_CONFIG_HOME") {
         Some(config) => Ok(config),
         None => Ok(folder()?.join(".config")),

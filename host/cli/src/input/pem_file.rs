@@ -6,7 +6,7 @@ use anyhow::{Context, ensure};
 use minicloud_core::limits::CERTIFICATE_BYTES_MAX;
 use minicloud_core::pem;
 
-pub fn read_pem(path: &Path) -> anyhow::Result<String> {
+pub(crate) fn read_pem(path: &Path) -> anyhow::Result<String> {
     let file = File::open(path).with_context(|| format!("cannot read {}", path.display()))?;
     let invalid = || format!("invalid file {}", path.display());
 

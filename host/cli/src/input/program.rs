@@ -15,13 +15,13 @@ const MACHINES: [([u8; 2], &str); 2] = [([0x3e, 0], "x86_64"), ([0xb7, 0], "aarc
 const MACHINE_OFFSET: usize = 18;
 
 /// Where the binaries come from.
-pub enum Source {
+pub(crate) enum Source {
     File(PathBuf),
     Release(Release),
 }
 
 /// An open binary. Only the machine that gets it can check that it runs there.
-pub struct Binary {
+pub(crate) struct Binary {
     pub file: File,
     pub bytes: u64,
     /// `None` for a script, and for architectures without releases.
@@ -30,7 +30,7 @@ pub struct Binary {
 
 impl Source {
     /// `place` is a binary, or the folder or URL of a release.
-    pub fn new(place: &Path) -> anyhow::Result<Source> {
+    pub(crate) fn new(place: &Path) -> anyhow::Result<Source> {
         if let Some(release) = Release::open(place)? {
             return Ok(Source::Release(release));
         }
@@ -39,7 +39,7 @@ impl Source {
     }
 
     /// Returns the binary for a machine. `arch` is what `uname -m` prints there.
-    pub fn binary_for(&self, machine: &str, arch: &str) -> anyhow::Result<Binary> {
+    pub(crate) fn binary_for(&self, machine: &str, arch: &str) -> anyhow::Result<Binary> {
         let (binary, name) = match self {
             Source::File(path) => (Binary::open(path)?, path.display().to_string()),
             Source::Release(release) => {

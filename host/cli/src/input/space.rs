@@ -7,7 +7,7 @@ use anyhow::bail;
 const NEW_NODE_BYTES_MIN: u64 = 4 << 20;
 
 /// `folder` need not exist yet.
-pub fn check(folder: &Path) -> anyhow::Result<()> {
+pub(crate) fn check(folder: &Path) -> anyhow::Result<()> {
     let mut disks = folder.ancestors().map(rustix::fs::statvfs);
     // Some file systems report no figures at all.
     match disks.find_map(Result::ok).filter(|disk| disk.f_blocks > 0) {
@@ -20,7 +20,7 @@ pub fn check(folder: &Path) -> anyhow::Result<()> {
     }
 }
 
-pub fn check_free(folder: &Path, free_bytes: u64) -> anyhow::Result<()> {
+pub(crate) fn check_free(folder: &Path, free_bytes: u64) -> anyhow::Result<()> {
     if free_bytes < NEW_NODE_BYTES_MIN {
         bail!(
             "the disk of {} is full: only {} KiB are free; free some space, and try again",

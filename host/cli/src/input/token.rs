@@ -7,7 +7,7 @@ use minicloud_core::text;
 const TOKEN_BYTES_MAX: u64 = 4 << 10;
 
 /// Returns the argument, unless it is `-`.
-pub fn read_token(argument: String) -> anyhow::Result<String> {
+pub(crate) fn read_token(argument: String) -> anyhow::Result<String> {
     let token = match argument.as_str() {
         "-" if io::stdin().is_terminal() => rpassword::prompt_password("Token: "),
         "-" => text::read(io::stdin(), TOKEN_BYTES_MAX),

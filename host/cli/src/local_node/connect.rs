@@ -12,7 +12,7 @@ use crate::remote;
 use crate::terminal::output::warn;
 
 /// Returns a client of the chosen node. If no node runs, the error says how to start or create one.
-pub async fn client(choice: &Choice) -> anyhow::Result<Client> {
+pub(crate) async fn client(choice: &Choice) -> anyhow::Result<Client> {
     if let Some(remote) = remote::chosen() {
         return Ok(remote.client.clone());
     }
@@ -35,7 +35,7 @@ pub async fn client(choice: &Choice) -> anyhow::Result<Client> {
 }
 
 /// Whether this user may not open the socket of the node.
-pub fn is_denied(error: &ClientError) -> bool {
+pub(crate) fn is_denied(error: &ClientError) -> bool {
     matches!(error, ClientError::Io(cause) if cause.kind() == std::io::ErrorKind::PermissionDenied)
 }
 
@@ -54,7 +54,7 @@ async fn warn_if_older(client: &Client) {
 
 /// The error message if the node in `folder` is starting and does not accept commands yet, or else
 /// `None`.
-pub fn still_starting(folder: &Path) -> Option<String> {
+pub(crate) fn still_starting(folder: &Path) -> Option<String> {
     let is_starting = process_lives(folder) && folder.join(data_dir::STARTING).exists();
     is_starting.then(|| {
         format!(
@@ -65,6 +65,6 @@ pub fn still_starting(folder: &Path) -> Option<String> {
 }
 
 /// Whether `folder` is the data directory of a node.
-pub fn holds_node(folder: &Path) -> bool {
+pub(crate) fn holds_node(folder: &Path) -> bool {
     folder.join(data_dir::NODE).is_file()
 }

@@ -11,25 +11,25 @@ use anyhow::{Context, bail};
 
 use crate::terminal::shell::shell_word;
 
-pub use process::lives;
+pub(crate) use process::lives;
 
 /// Marker file in the data directory of a node that was started for a compose project.
-pub const PROJECT_MARKER: &str = "compose-project";
+pub(crate) const PROJECT_MARKER: &str = "compose-project";
 /// Marker file in the directory that contains the data directories of a demo.
-pub const DEMO_MARKER: &str = ".minicloud-demo";
+pub(crate) const DEMO_MARKER: &str = ".minicloud-demo";
 
 /// The data directory that the user chose, if any.
-pub struct Choice {
+pub(crate) struct Choice {
     given: Option<PathBuf>,
 }
 
 impl Choice {
-    pub fn new(given: Option<PathBuf>) -> Self {
+    pub(crate) fn new(given: Option<PathBuf>) -> Self {
         Choice { given }
     }
 
     /// The data directory of a node that is to be created or started.
-    pub fn for_new(&self) -> anyhow::Result<PathBuf> {
+    pub(crate) fn for_new(&self) -> anyhow::Result<PathBuf> {
         let folder = match &self.given {
             Some(folder) => folder.clone(),
             None => default_folder()?,
@@ -38,7 +38,7 @@ impl Choice {
     }
 
     /// The given data directory as an absolute path, or `default`.
-    pub fn given_or(
+    pub(crate) fn given_or(
         &self,
         default: impl FnOnce() -> anyhow::Result<PathBuf>,
     ) -> anyhow::Result<PathBuf> {
@@ -50,7 +50,7 @@ impl Choice {
     }
 
     /// The data directory of a running node.
-    pub fn for_running(&self) -> anyhow::Result<PathBuf> {
+    pub(crate) fn for_running(&self) -> anyhow::Result<PathBuf> {
         if self.given.is_some() {
             return self.for_new();
         }
@@ -77,7 +77,7 @@ impl Choice {
     }
 
     /// Whether the user chose a data directory.
-    pub fn is_given(&self) -> bool {
+    pub(crate) fn is_given(&self) -> bool {
         self.given.is_some()
     }
 }
@@ -90,7 +90,7 @@ fn is_one_demo(nodes: &[PathBuf]) -> bool {
 
 /// The flag that chooses the node in `folder`, for a command that is printed. It is empty for the
 /// default directory, and begins with a space otherwise.
-pub fn flag(folder: &Path) -> String {
+pub(crate) fn flag(folder: &Path) -> String {
     match default_folder() {
         Ok(default) if default == folder => String::new(),
         _ => format!(" --data-dir {}", shell_word(&folder.display().to_string())),
@@ -98,17 +98,17 @@ pub fn flag(folder: &Path) -> String {
 }
 
 /// The data directory of the node that `compose` starts for a project, beside the default one.
-pub fn project_folder(project: &str) -> anyhow::Result<PathBuf> {
+pub(crate) fn project_folder(project: &str) -> anyhow::Result<PathBuf> {
     Ok(projects_folder()?.join(project))
 }
 
-pub fn projects_folder() -> anyhow::Result<PathBuf> {
+pub(crate) fn projects_folder() -> anyhow::Result<PathBuf> {
     Ok(default_folder()?.with_file_name("minicloud-compose"))
 }
 
 /// The default data directory: `/var/lib/minicloud` for root, or else `minicloud` in the user's
 /// directory for data.
-pub fn default_folder() -> anyhow::Result<PathBuf> {
+pub(crate) fn default_folder() -> anyhow::Result<PathBuf> {
     if rustix::process::geteuid().is_root() {
         return Ok(PathBuf::from("/var/lib/minicloud"));
     }
@@ -133,7 +133,7 @@ fn registry() -> PathBuf {
 
 /// Records that a node runs in `folder`. Errors are ignored: without the entry, the user only has
 /// to add `--data-dir` to commands.
-pub fn register(folder: &Path) {
+pub(crate) fn register(folder: &Path) {
     use std::os::unix::fs::DirBuilderExt;
 
     let registry = registry();
@@ -149,7 +149,7 @@ pub fn register(folder: &Path) {
 }
 
 /// Removes the record of the node in `folder`.
-pub fn unregister(folder: &Path) {
+pub(crate) fn unregister(folder: &Path) {
     let _ = std::fs::remove_file(registry().join(entry_name(folder)));
 }
 
@@ -163,7 +163,7 @@ fn entry_name(folder: &Path) -> String {
 }
 
 /// The data directories of all running nodes of this user.
-pub fn running() -> anyhow::Result<Vec<PathBuf>> {
+pub(crate) fn running() -> anyhow::Result<Vec<PathBuf>> {
     use std::os::unix::ffi::OsStringExt;
     use std::os::unix::fs::MetadataExt;
 
@@ -197,19 +197,19 @@ pub fn running() -> anyhow::Result<Vec<PathBuf>> {
 }
 
 /// Whether the process of the node in `folder` is alive.
-pub fn process_lives(folder: &Path) -> bool {
+pub(crate) fn process_lives(folder: &Path) -> bool {
     process_id(folder).is_some_and(|pid| process::runs_node(pid, folder))
 }
 
 /// The process ID of the node in `folder`, from its file `minicloud.pid`.
-pub fn process_id(folder: &Path) -> Option<rustix::process::Pid> {
+pub(crate) fn process_id(folder: &Path) -> Option<rustix::process::Pid> {
     let text = std::fs::read_to_string(folder.join("minicloud.pid")).ok()?;
     rustix::process::Pid::from_raw(text.trim().parse().ok()?)
 }
 
 /// This program as the user can call it: `minicloud` if that is what the search path finds, or else
 /// the path of the executable.
-pub fn program() -> String {
+pub(crate) fn program() -> String {
     let Ok(own) = std::env::current_exe() else {
         return "minicloud".to_owned();
     };

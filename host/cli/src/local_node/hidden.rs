@@ -8,7 +8,7 @@ use super::{data_dir, launch};
 const NO_RESTART: u8 = 78;
 
 /// Returns `None` for any other command.
-pub fn run_hidden(words: &[OsString]) -> Option<anyhow::Result<ExitCode>> {
+pub(crate) fn run_hidden(words: &[OsString]) -> Option<anyhow::Result<ExitCode>> {
     let outcome = match words.get(1)?.to_str()? {
         minicloud_daemon::SUBCOMMAND => minicloud_daemon::background(),
         minicloud_daemon::COMPILER_SUBCOMMAND => return Some(Ok(minicloud_engine::run_compiler())),

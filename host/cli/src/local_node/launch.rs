@@ -18,7 +18,7 @@ use crate::terminal::output::{Escaping, LogWriter, warn};
 
 /// What starting the node creates. If the start fails, the files of a created node are removed.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Creates {
+pub(crate) enum Creates {
     Cluster,
     /// A member of an existing cluster. Once the node has joined, its files are kept even if the
     /// start fails, because the cluster already lists it as a member.
@@ -27,7 +27,7 @@ pub enum Creates {
 }
 
 /// Starts a stopped node in the background.
-pub fn start_again(folder: &Path) -> anyhow::Result<Client> {
+pub(crate) fn start_again(folder: &Path) -> anyhow::Result<Client> {
     launch(folder, NodeStart::Open, Creates::Nothing)
 }
 
@@ -39,7 +39,7 @@ pub(super) fn launch(folder: &Path, start: NodeStart, creates: Creates) -> anyho
 
 /// Starts a node in the background, and returns a client of it. With `foreground`, this runs the
 /// node until it stops, and then returns `None`.
-pub fn launch_request(
+pub(crate) fn launch_request(
     request: DaemonRequest,
     foreground: bool,
     creates: Creates,
@@ -104,7 +104,7 @@ pub fn launch_request(
     }
 }
 
-pub fn terminal_log() -> Box<dyn std::io::Write> {
+pub(crate) fn terminal_log() -> Box<dyn std::io::Write> {
     Box::new(LogWriter::new(LogStream::Stderr, Escaping::OnTerminal))
 }
 
@@ -128,7 +128,7 @@ fn with_last_log_line(error: anyhow::Error, folder: &Path) -> anyhow::Error {
 
 /// Removes the files of a node that could not be created. The directory itself is removed too,
 /// unless it `existed` before.
-pub fn remove_failed_node(folder: &Path, existed: bool) {
+pub(crate) fn remove_failed_node(folder: &Path, existed: bool) {
     // This fails if a process uses the directory, such as another `init` that was faster.
     if leftovers::clear(folder).is_ok() && !existed {
         let _ = std::fs::remove_dir(folder);

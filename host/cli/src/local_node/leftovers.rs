@@ -31,12 +31,12 @@ const OWN_ENTRIES: [&str; 8] = [
 const LOST_AND_FOUND: &str = "lost+found";
 
 /// Whether a node can be created in `folder`: it does not exist, or contains only leftovers.
-pub fn is_free(folder: &Path) -> bool {
+pub(crate) fn is_free(folder: &Path) -> bool {
     !holds_node(folder) && !process_lives(folder) && foreign(folder).is_none()
 }
 
 /// Removes leftovers, so that a node can be created. Fails if `folder` contains other files.
-pub fn remove(folder: &Path) -> anyhow::Result<()> {
+pub(crate) fn remove(folder: &Path) -> anyhow::Result<()> {
     if let Some(entry) = foreign(folder) {
         bail!(
             "the directory {} is not empty: it contains {}; choose another directory with --data-dir",
@@ -57,7 +57,7 @@ pub fn remove(folder: &Path) -> anyhow::Result<()> {
 }
 
 /// Removes all files of a node except the data of its volumes. Fails if a process uses `folder`.
-pub fn clear(folder: &Path) -> anyhow::Result<()> {
+pub(crate) fn clear(folder: &Path) -> anyhow::Result<()> {
     let _lock = DataDir::lock(folder)?;
 
     // `node.json` is removed first, because the other files alone do not count as a node.
@@ -101,7 +101,7 @@ fn is_of_a_node(entry: &Path) -> bool {
 }
 
 /// The entries of a directory, or none if it cannot be read. That of the file system itself is left out.
-pub fn entries(folder: &Path) -> Vec<PathBuf> {
+pub(crate) fn entries(folder: &Path) -> Vec<PathBuf> {
     std::fs::read_dir(folder)
         .into_iter()
         .flatten()
@@ -112,7 +112,7 @@ pub fn entries(folder: &Path) -> Vec<PathBuf> {
 }
 
 /// Removes a file, or a directory with its content.
-pub fn remove_entry(path: &Path) -> std::io::Result<()> {
+pub(crate) fn remove_entry(path: &Path) -> std::io::Result<()> {
     if path.is_dir() {
         remove_tree(path)
     } else {

@@ -13,37 +13,37 @@ const NEEDS_LINUX: &str = "a node needs Linux, so none runs on this machine; cre
 /// Takes the place of a command for the node of this machine.
 #[derive(Args)]
 #[command(after_help = "This command needs Linux.")]
-pub struct NeedsLinux {
+pub(crate) struct NeedsLinux {
     #[arg(trailing_var_arg = true, allow_hyphen_values = true, hide = true)]
     words: Vec<OsString>,
 }
 
 impl NeedsLinux {
-    pub fn run<T>(self, _: T) -> anyhow::Result<()> {
+    pub(crate) fn run<T>(self, _: T) -> anyhow::Result<()> {
         refuse()
     }
 }
 
-pub fn refuse<T>() -> anyhow::Result<T> {
+pub(crate) fn refuse<T>() -> anyhow::Result<T> {
     bail!(NEEDS_LINUX)
 }
 
-pub fn not_running(_folder: &Path) -> String {
+pub(crate) fn not_running(_folder: &Path) -> String {
     NEEDS_LINUX.to_owned()
 }
 
-pub fn is_free(folder: &Path) -> bool {
+pub(crate) fn is_free(folder: &Path) -> bool {
     !folder.exists()
 }
 
-pub fn start_again(_folder: &Path) -> anyhow::Result<Client> {
+pub(crate) fn start_again(_folder: &Path) -> anyhow::Result<Client> {
     refuse()
 }
 
-pub fn create_for_project(_folder: &Path, _ip: IpAddr) -> anyhow::Result<Client> {
+pub(crate) fn create_for_project(_folder: &Path, _ip: IpAddr) -> anyhow::Result<Client> {
     refuse()
 }
 
-pub fn run_hidden(_words: &[OsString]) -> Option<anyhow::Result<ExitCode>> {
+pub(crate) fn run_hidden(_words: &[OsString]) -> Option<anyhow::Result<ExitCode>> {
     None
 }

@@ -8,7 +8,7 @@ use super::data_dir::{flag, program};
 use super::service::{SYSTEM_FOLDER, Service};
 
 /// The error message when no node runs in `folder`, with the command that starts or creates one.
-pub fn not_running(folder: &Path) -> String {
+pub(crate) fn not_running(folder: &Path) -> String {
     let (program, flag, shown) = (program(), flag(folder), folder.display());
     if let Some(message) = refused_as_copy(folder) {
         return message;
@@ -33,7 +33,7 @@ pub fn not_running(folder: &Path) -> String {
 }
 
 /// The error message if the node in `folder` was refused as a copy of another one, or else `None`.
-pub fn refused_as_copy(folder: &Path) -> Option<String> {
+pub(crate) fn refused_as_copy(folder: &Path) -> Option<String> {
     let original = Settings::read(folder).ok()?.copy_of?;
     let program = format!("{}{}", program(), flag(folder));
     holds_node(folder).then(|| explain_copy(original, &program))

@@ -14,7 +14,7 @@ use super::leftovers;
 use crate::flags::address;
 
 /// Creates and starts a node for a project, whose published ports listen on `ip`.
-pub fn create_for_project(folder: &Path, ip: IpAddr) -> anyhow::Result<Client> {
+pub(crate) fn create_for_project(folder: &Path, ip: IpAddr) -> anyhow::Result<Client> {
     let existed = folder.is_dir();
     let start = new_cluster(ip)?;
     create_directory(folder)?;

@@ -18,16 +18,16 @@ use super::stop::stop_node;
 use crate::remote;
 use crate::runtime::block_on;
 
-pub const RESTING_FILE: &str = "compose-deleted.json";
+pub(crate) const RESTING_FILE: &str = "compose-deleted.json";
 
-pub struct Resting {
+pub(crate) struct Resting {
     folder: PathBuf,
     content: Content,
 }
 
 /// What the node had when it was stopped.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Content {
+pub(crate) struct Content {
     pub deleted: Vec<DeletedVolume>,
     /// If it has nothing else, the node is removed when the last of them has expired.
     pub has_other_data: bool,
@@ -35,7 +35,7 @@ pub struct Content {
 
 impl Resting {
     /// Returns the chosen node if it rests, or without a choice those of all projects.
-    pub fn find(choice: &Choice) -> anyhow::Result<Vec<Resting>> {
+    pub(crate) fn find(choice: &Choice) -> anyhow::Result<Vec<Resting>> {
         if remote::chosen().is_some() {
             return Ok(Vec::new());
         }
@@ -53,7 +53,7 @@ impl Resting {
             .collect())
     }
 
-    pub fn open(folder: &Path) -> Option<Resting> {
+    pub(crate) fn open(folder: &Path) -> Option<Resting> {
         let bytes = std::fs::read(folder.join(RESTING_FILE)).ok()?;
         let content = serde_json::from_slice(&bytes).ok()?;
         let folder = folder.to_owned();
@@ -61,7 +61,7 @@ impl Resting {
     }
 
     /// Call this after the node has stopped.
-    pub fn note(folder: &Path, content: &Content) -> anyhow::Result<()> {
+    pub(crate) fn note(folder: &Path, content: &Content) -> anyhow::Result<()> {
         if !content.deleted.is_empty() {
             write_atomic(&folder.join(RESTING_FILE), &serde_json::to_vec(content)?)?;
         }
@@ -69,7 +69,7 @@ impl Resting {
     }
 
     /// Removes the nodes that have nothing but expired volumes.
-    pub fn remove_expired(choice: &Choice) -> anyhow::Result<()> {
+    pub(crate) fn remove_expired(choice: &Choice) -> anyhow::Result<()> {
         for node in Resting::find(choice)? {
             if node.has_only_deleted_volumes() && node.deleted().next().is_none() {
                 remove_node(&node.folder)?;
@@ -78,12 +78,12 @@ impl Resting {
         Ok(())
     }
 
-    pub fn has_only_deleted_volumes(&self) -> bool {
+    pub(crate) fn has_only_deleted_volumes(&self) -> bool {
         !self.content.has_other_data
     }
 
     /// Those that have not expired.
-    pub fn deleted(&self) -> impl Iterator<Item = &DeletedVolume> {
+    pub(crate) fn deleted(&self) -> impl Iterator<Item = &DeletedVolume> {
         let now = SystemTime::now().duration_since(UNIX_EPOCH);
         let now_ms = now.unwrap_or_default().as_millis();
         let deleted = self.content.deleted.iter();
@@ -91,7 +91,7 @@ impl Resting {
     }
 
     /// Starts the node for a change to its volumes, and stops it again.
-    pub fn visit(
+    pub(crate) fn visit(
         &self,
         change: impl AsyncFnOnce(&Client) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
@@ -115,7 +115,7 @@ impl Resting {
 }
 
 /// Removes the data directory of a stopped node.
-pub fn remove_node(folder: &Path) -> anyhow::Result<()> {
+pub(crate) fn remove_node(folder: &Path) -> anyhow::Result<()> {
     let _ = std::fs::remove_file(folder.join(NODE));
     remove_tree(folder).with_context(|| format!("cannot remove {}", folder.display()))
 }

@@ -13,8 +13,8 @@ use rustix::process::{Gid, Uid, geteuid};
 use super::data_dir::{Choice, default_folder};
 use crate::input::{home, space};
 
-pub const UNIT: &str = "minicloud.service";
-pub const SYSTEM_FOLDER: &str = "/var/lib/minicloud";
+pub(crate) const UNIT: &str = "minicloud.service";
+pub(crate) const SYSTEM_FOLDER: &str = "/var/lib/minicloud";
 /// `system install` writes to the first one.
 const SYSTEM_UNITS: [&str; 3] = [
     "/etc/systemd/system",
@@ -23,14 +23,14 @@ const SYSTEM_UNITS: [&str; 3] = [
 ];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Service {
+pub(crate) enum Service {
     System,
     User,
 }
 
 impl Service {
     /// The kind of service that this user can have.
-    pub fn of_user() -> Service {
+    pub(crate) fn of_user() -> Service {
         if geteuid().is_root() {
             Service::System
         } else {
@@ -39,14 +39,14 @@ impl Service {
     }
 
     /// The service that runs the node in `folder`.
-    pub fn of_node(folder: &Path) -> Option<Service> {
+    pub(crate) fn of_node(folder: &Path) -> Option<Service> {
         let is_default = default_folder().is_ok_and(|default| default == folder);
         let service = Service::of_user();
         (is_default && folder.join(SERVICE_MARKER).exists() && service.is_installed())
             .then_some(service)
     }
 
-    pub fn is_installed(self) -> bool {
+    pub(crate) fn is_installed(self) -> bool {
         let has_unit = match self {
             Service::System => SYSTEM_UNITS
                 .iter()
@@ -56,7 +56,7 @@ impl Service {
         has_unit && systemd_runs()
     }
 
-    pub fn unit_path(self) -> anyhow::Result<PathBuf> {
+    pub(crate) fn unit_path(self) -> anyhow::Result<PathBuf> {
         if self == Service::System {
             return Ok(Path::new(SYSTEM_UNITS[0]).join(UNIT));
         }
@@ -64,7 +64,7 @@ impl Service {
     }
 
     /// Starts the node, and returns when it is ready.
-    pub fn start(self, request: &DaemonRequest) -> anyhow::Result<()> {
+    pub(crate) fn start(self, request: &DaemonRequest) -> anyhow::Result<()> {
         let folder = &request.data_dir;
         let _ = fs::remove_file(folder.join(SERVICE_ERROR));
         write_for_owner(folder, SERVICE_REQUEST, &serde_json::to_vec(request)?)?;
@@ -86,7 +86,7 @@ impl Service {
         }
     }
 
-    pub fn systemctl(self, args: &[&str]) -> anyhow::Result<()> {
+    pub(crate) fn systemctl(self, args: &[&str]) -> anyhow::Result<()> {
         let scope = if self == Service::System {
             "--system"
         } else {
@@ -111,7 +111,7 @@ impl Service {
 }
 
 /// Lets the service run the new node in `folder`, if it is installed and the user has chosen no folder.
-pub fn offer_new_node(choice: &Choice, folder: &Path) -> anyhow::Result<()> {
+pub(crate) fn offer_new_node(choice: &Choice, folder: &Path) -> anyhow::Result<()> {
     if choice.is_given() {
         return Ok(());
     }
@@ -127,7 +127,7 @@ pub fn offer_new_node(choice: &Choice, folder: &Path) -> anyhow::Result<()> {
 }
 
 /// Makes the service responsible for the folder.
-pub fn hand_over(folder: &Path) -> anyhow::Result<()> {
+pub(crate) fn hand_over(folder: &Path) -> anyhow::Result<()> {
     let failed = || format!("cannot write to {}", folder.display());
     minicloud_node_base::disk::create_dir(folder)?;
     // If the folder has another owner, systemd gives it to its user, with all that is in it.
@@ -139,7 +139,7 @@ pub fn hand_over(folder: &Path) -> anyhow::Result<()> {
 
 /// If the user of the system's service owns the folder, this thread continues as that user. As root, it
 /// would create files that the service cannot use, and follow links that the service has made.
-pub fn become_owner(folder: &Path) -> anyhow::Result<()> {
+pub(crate) fn become_owner(folder: &Path) -> anyhow::Result<()> {
     let owner = fs::metadata(folder)
         .ok()
         .filter(|_| folder.join(SERVICE_MARKER).exists());
@@ -154,7 +154,7 @@ pub fn become_owner(folder: &Path) -> anyhow::Result<()> {
         .with_context(|| format!("cannot become the owner of {}", folder.display()))
 }
 
-pub fn systemd_runs() -> bool {
+pub(crate) fn systemd_runs() -> bool {
     Path::new("/run/systemd/system").is_dir()
 }
 

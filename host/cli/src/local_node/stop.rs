@@ -20,7 +20,7 @@ const KILL_TIMEOUT: Duration = Duration::from_secs(5);
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Stops the node gracefully, and waits until its process has ended.
-pub fn stop_node(folder: &Path, pid: rustix::process::Pid) -> anyhow::Result<()> {
+pub(crate) fn stop_node(folder: &Path, pid: rustix::process::Pid) -> anyhow::Result<()> {
     if let Err(error) = block_on(async { Client::connect_data_dir(folder).await?.stop().await }) {
         // SIGTERM has the same effect, and works even if the API does not answer.
         rustix::process::kill_process(pid, rustix::process::Signal::TERM).with_context(|| {
@@ -34,7 +34,7 @@ pub fn stop_node(folder: &Path, pid: rustix::process::Pid) -> anyhow::Result<()>
 }
 
 /// Waits until the process of the node in `folder` has ended.
-pub fn wait_for_end(pid: rustix::process::Pid, folder: &Path) -> anyhow::Result<()> {
+pub(crate) fn wait_for_end(pid: rustix::process::Pid, folder: &Path) -> anyhow::Result<()> {
     let deadline = Instant::now() + STOP_TIMEOUT;
     while data_dir::lives(pid) {
         if Instant::now() > deadline {
@@ -53,7 +53,7 @@ pub fn wait_for_end(pid: rustix::process::Pid, folder: &Path) -> anyhow::Result<
 
 /// Whether a node runs in `folder`. A node that does not answer may have been killed a moment ago,
 /// so its process gets time to end.
-pub fn is_running(folder: &Path) -> bool {
+pub(crate) fn is_running(folder: &Path) -> bool {
     let info = async || Client::connect_data_dir(folder).await?.info().await;
     let answers = || {
         block_on(async {

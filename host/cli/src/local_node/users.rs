@@ -7,10 +7,10 @@ use std::io;
 use std::path::Path;
 
 /// The folder in the data directory that has these files.
-pub const USERS: &str = "compose-users";
+pub(crate) const USERS: &str = "compose-users";
 
 /// Marks the node as used by the project until this process ends.
-pub fn enter(folder: &Path, project: &str) -> io::Result<()> {
+pub(crate) fn enter(folder: &Path, project: &str) -> io::Result<()> {
     let users = folder.join(USERS);
     fs::create_dir_all(&users)?;
     let file = File::create(users.join(file_name(project)))?;
@@ -22,7 +22,7 @@ pub fn enter(folder: &Path, project: &str) -> io::Result<()> {
 }
 
 /// Returns another project of which a command uses the node.
-pub fn other(folder: &Path, project: &str) -> io::Result<Option<String>> {
+pub(crate) fn other(folder: &Path, project: &str) -> io::Result<Option<String>> {
     let entries = match folder.join(USERS).read_dir() {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         entries => entries?,

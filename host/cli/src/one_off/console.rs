@@ -23,7 +23,7 @@ const QUEUE_MESSAGES: usize = 64;
 
 /// What the task reads.
 #[derive(Clone, Copy)]
-pub enum Input {
+pub(crate) enum Input {
     Empty,
     /// The standard input of this program.
     Standard,
@@ -32,14 +32,14 @@ pub enum Input {
 }
 
 /// Whether the task's output has arrived completely.
-pub enum Ending {
+pub(super) enum Ending {
     Complete,
     /// Some of it is missing for this reason.
     Lost(String),
 }
 
 /// Passes on the input and the output until the task has ended.
-pub async fn copy(
+pub(super) async fn copy(
     stream: NetworkStream,
     input: Input,
     escaping: Escaping,

@@ -21,7 +21,7 @@ use crate::terminal::output::{Escaping, warn};
 
 /// Whether the user still waits for the cluster.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Patience {
+pub(super) enum Patience {
     Lasts,
     /// The user has sent a second signal.
     Over,
@@ -29,7 +29,7 @@ pub enum Patience {
 
 /// Waits until the task of the service has ended and all of its output is printed. The exit code of
 /// the task is returned as an error. `signal` is the exit code of a signal that has already arrived.
-pub async fn attach(
+pub(super) async fn attach(
     client: &Client,
     service: &str,
     connection: Connection,

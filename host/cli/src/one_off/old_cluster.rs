@@ -11,13 +11,13 @@ use crate::terminal::output::{Escaping, LogWriter};
 
 /// How the command is connected to its task.
 #[derive(Clone, Copy)]
-pub enum Connection {
+pub(super) enum Connection {
     Console(Input),
     Log,
 }
 
 /// Creates the service, without its console if the cluster cannot offer one.
-pub async fn create(
+pub(super) async fn create(
     client: &Client,
     mut service: CreateService,
     input: Input,
@@ -48,7 +48,7 @@ fn refuses_console(error: &ClientError) -> bool {
 }
 
 /// Prints the log until the task has ended.
-pub async fn print_log(
+pub(super) async fn print_log(
     client: &Client,
     service: &str,
     escaping: Escaping,

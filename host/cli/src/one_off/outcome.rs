@@ -5,7 +5,7 @@ use minicloud_core::task::TaskState;
 use crate::terminal::exit::Exit;
 
 /// The task did not run, or its end is unknown.
-pub const NOT_RUN: u8 = 125;
+pub(super) const NOT_RUN: u8 = 125;
 /// The task trapped, which corresponds to SIGABRT: 128 + 6.
 const TRAPPED: u8 = 134;
 /// The task was stopped, but not by this command. This corresponds to SIGTERM: 128 + 15.
@@ -15,7 +15,11 @@ const STOPPED: u8 = 143;
 ///
 /// If this program stopped the task because of a signal, `stopped` is the exit code for that
 /// signal.
-pub fn of(service: &str, task: Option<&TaskSummary>, stopped: Option<u8>) -> anyhow::Result<()> {
+pub(super) fn of(
+    service: &str,
+    task: Option<&TaskSummary>,
+    stopped: Option<u8>,
+) -> anyhow::Result<()> {
     match exit(service, task, stopped) {
         None => Ok(()),
         Some(exit) => Err(exit.into()),

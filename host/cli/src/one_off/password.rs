@@ -11,13 +11,13 @@ const END: &[u8] = b"\x1b[28m";
 
 /// It restores the terminal when it is dropped.
 #[derive(Default)]
-pub struct Prompts {
+pub(super) struct Prompts {
     original: Option<Termios>,
 }
 
 impl Prompts {
     /// Returns the output without the marks.
-    pub fn follow(&mut self, output: Bytes) -> Bytes {
+    pub(super) fn follow(&mut self, output: Bytes) -> Bytes {
         let (mut kept, mut rest) = (Vec::new(), &output[..]);
         while let Some((byte, after)) = rest.split_first() {
             if let Some(after) = rest.strip_prefix(BEGIN) {

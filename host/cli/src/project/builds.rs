@@ -14,11 +14,11 @@ use crate::image::build;
 
 /// The builds of one command, by their folders and options.
 #[derive(Default)]
-pub struct Builds(Vec<((PathBuf, Options), Built)>);
+pub(crate) struct Builds(Vec<((PathBuf, Options), Built)>);
 
 impl Builds {
     /// Does nothing if the service has no `build` section.
-    pub async fn build(
+    pub(crate) async fn build(
         &mut self,
         client: &Client,
         loaded: &Loaded,
@@ -38,7 +38,7 @@ impl Builds {
     }
 
     /// Builds an image, and sends it to the node unless that has it already.
-    pub async fn build_quietly(
+    pub(crate) async fn build_quietly(
         &mut self,
         client: &Client,
         name: &str,
@@ -59,7 +59,7 @@ impl Builds {
     }
 
     /// Builds an image, unless this command has done that already.
-    pub async fn built(
+    pub(crate) async fn built(
         &mut self,
         client: &Client,
         source: &Build,

@@ -33,7 +33,7 @@ const VERSION: ClusterVersion = ClusterVersion::CURRENT;
 type Subnets<'a> = BTreeMap<&'a str, Ipv4Net>;
 
 /// Returns the first mistake of the project as an error.
-pub fn project(loaded: &Loaded, project: &Project) -> anyhow::Result<()> {
+pub(crate) fn project(loaded: &Loaded, project: &Project) -> anyhow::Result<()> {
     let subnets = networks(loaded, project)?;
     volumes(loaded, project)?;
     for kind in files::KINDS {

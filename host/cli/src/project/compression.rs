@@ -4,7 +4,7 @@ use minicloud_client::types::CreateService;
 use minicloud_core::spec::RouteRules;
 
 /// Removes the option from the request if the cluster has refused it. Returns a warning then.
-pub fn leave_out_if_refused<T>(
+pub(super) fn leave_out_if_refused<T>(
     request: &mut CreateService,
     answer: &Result<T, ClientError>,
 ) -> Option<String> {

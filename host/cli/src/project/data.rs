@@ -16,7 +16,7 @@ use super::stack::NAMESPACE;
 /// A warning for each volume that concerns the change, by its name.
 type Warnings = BTreeMap<String, String>;
 
-pub async fn warnings(
+pub(crate) async fn warnings(
     client: &Client,
     owner: &Owner,
     project: &Project,

@@ -22,7 +22,7 @@ use crate::image::data_paths;
 use crate::terminal::output::warn;
 
 /// An object that was created.
-pub enum Created {
+pub(crate) enum Created {
     Network(String),
     Volume(String),
     File(ChangedFile),
@@ -39,7 +39,7 @@ impl fmt::Display for Created {
 }
 
 /// Replaces the tasks of a service that has not changed.
-pub async fn restart(client: &Client, service: &str) -> anyhow::Result<()> {
+pub(crate) async fn restart(client: &Client, service: &str) -> anyhow::Result<()> {
     let force = UpdateService {
         force: true,
         ..UpdateService::default()
@@ -50,7 +50,7 @@ pub async fn restart(client: &Client, service: &str) -> anyhow::Result<()> {
 
 /// Creates the networks, volumes, secrets and configs that do not exist. [`check`] must come first.
 /// Returns what was created, and the names of secrets and configs.
-pub async fn dependencies(
+pub(crate) async fn dependencies(
     client: &Client,
     project: &Project,
 ) -> anyhow::Result<(Vec<Created>, Names)> {
@@ -128,7 +128,7 @@ async fn volumes(client: &Client, project: &Project) -> anyhow::Result<Vec<Creat
 }
 
 /// Lets the cluster check the project before anything is created.
-pub async fn check(
+pub(crate) async fn check(
     client: &Client,
     loaded: &Loaded,
     project: &Project,
@@ -195,7 +195,7 @@ async fn check_external(client: &Client, project: &Project) -> anyhow::Result<()
 }
 
 /// Creates the service, or updates it to match the project.
-pub async fn service(
+pub(crate) async fn service(
     client: &Client,
     loaded: &Loaded,
     service: &Service,
@@ -215,7 +215,7 @@ pub async fn service(
 }
 
 /// The request for the API.
-pub fn request(
+pub(crate) fn request(
     loaded: &Loaded,
     service: &Service,
     image: &Resolved,

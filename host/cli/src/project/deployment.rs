@@ -2,8 +2,8 @@
 //!
 //! The command builds, uploads and creates what the services need. The cluster does the rest, also if the command
 //! ends. `follow` only reports it.
-pub mod follow;
-pub mod origin;
+pub(crate) mod follow;
+pub(crate) mod origin;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -30,9 +30,9 @@ use crate::terminal::output::warn;
 const OUTAGE_MAX: Duration = Duration::from_secs(45);
 const RETRY_DELAY: Duration = Duration::from_millis(250);
 /// A command gives up after this many other deployments have got in first.
-pub const TURNS_MAX: usize = 20;
+pub(crate) const TURNS_MAX: usize = 20;
 
-pub struct Submission<'a> {
+pub(crate) struct Submission<'a> {
     pub client: &'a Client,
     pub loaded: &'a Loaded,
     pub project: &'a Project,
@@ -45,7 +45,7 @@ pub struct Submission<'a> {
 
 impl Submission<'_> {
     /// Waits until the stack has no other deployment, and starts this one.
-    pub async fn start(
+    pub(crate) async fn start(
         &self,
         report: impl Fn(Created) -> anyhow::Result<()>,
     ) -> anyhow::Result<DeploymentSummary> {
@@ -140,7 +140,7 @@ impl Submission<'_> {
 }
 
 /// Whether the cluster carries out deployments. Before version 0.5, the command does.
-pub async fn is_supported(client: &Client, stack: &str) -> anyhow::Result<bool> {
+pub(crate) async fn is_supported(client: &Client, stack: &str) -> anyhow::Result<bool> {
     Ok(client
         .deployments(stack, &DeploymentQuery::default())
         .await?
@@ -148,7 +148,10 @@ pub async fn is_supported(client: &Client, stack: &str) -> anyhow::Result<bool> 
 }
 
 /// The oldest deployment comes first.
-pub async fn history(client: &Client, stack: &str) -> anyhow::Result<Vec<DeploymentSummary>> {
+pub(crate) async fn history(
+    client: &Client,
+    stack: &str,
+) -> anyhow::Result<Vec<DeploymentSummary>> {
     let history = client
         .deployments(stack, &DeploymentQuery::default())
         .await?;
@@ -156,7 +159,10 @@ pub async fn history(client: &Client, stack: &str) -> anyhow::Result<Vec<Deploym
 }
 
 /// Waits until the stack can get another deployment, and returns its history.
-pub async fn wait_for_turn(client: &Client, stack: &str) -> anyhow::Result<Vec<DeploymentSummary>> {
+pub(crate) async fn wait_for_turn(
+    client: &Client,
+    stack: &str,
+) -> anyhow::Result<Vec<DeploymentSummary>> {
     loop {
         let history = history(client, stack).await?;
         let last = history
@@ -177,19 +183,19 @@ pub async fn wait_for_turn(client: &Client, stack: &str) -> anyhow::Result<Vec<D
     }
 }
 
-pub fn new_id() -> DeploymentId {
+pub(crate) fn new_id() -> DeploymentId {
     DeploymentId(rand::random::<u64>() % RANDOM_ID_END)
 }
 
 /// The keys of the services for whose completion others wait.
-pub fn awaited(project: &Project) -> BTreeSet<String> {
+pub(crate) fn awaited(project: &Project) -> BTreeSet<String> {
     let needs = project.services.iter().flat_map(|service| &service.needs);
     let completions = needs.filter(|need| need.condition == Condition::Completed);
     completions.map(|need| need.key.clone()).collect()
 }
 
 /// Repeats a request that is safe to repeat, until a manager answers it.
-pub async fn persist<T>(
+pub(crate) async fn persist<T>(
     request: impl AsyncFn() -> Result<T, ClientError>,
 ) -> Result<T, ClientError> {
     let deadline = Instant::now() + OUTAGE_MAX;
@@ -204,7 +210,7 @@ pub async fn persist<T>(
 }
 
 /// Explains an error of the request that starts a deployment.
-pub fn not_started(error: ClientError, stack: &str) -> anyhow::Error {
+pub(crate) fn not_started(error: ClientError, stack: &str) -> anyhow::Error {
     match has_unknown_outcome(&error) {
         true => anyhow::Error::new(error).context(format!(
             "the deployment may have started; see 'minicloud stack history {stack}'"

@@ -8,7 +8,7 @@ use minicloud_compose::{MountSource, Place, Project, Service};
 use minicloud_core::spec::Constraint;
 
 /// Returns the directories that are missing and may be created. Fails if a path cannot be mounted.
-pub fn missing(project: &Project) -> anyhow::Result<Vec<(&Path, &Place)>> {
+pub(crate) fn missing(project: &Project) -> anyhow::Result<Vec<(&Path, &Place)>> {
     let mut missing = Vec::new();
     for mount in project.services.iter().flat_map(|service| &service.mounts) {
         let MountSource::Host { path, make } = &mount.source else {
@@ -32,7 +32,7 @@ pub fn missing(project: &Project) -> anyhow::Result<Vec<(&Path, &Place)>> {
 }
 
 /// Creates missing directories, as Docker Compose does.
-pub fn create(project: &Project) -> anyhow::Result<()> {
+pub(crate) fn create(project: &Project) -> anyhow::Result<()> {
     for (path, at) in missing(project)? {
         let shown = path.display();
         if !path.exists() {
@@ -46,7 +46,7 @@ pub fn create(project: &Project) -> anyhow::Result<()> {
 
 /// Adds a constraint to the services with such mounts, so that they run only on the node of
 /// `client`.
-pub async fn constrain(client: &Client, project: &mut Project) -> anyhow::Result<()> {
+pub(crate) async fn constrain(client: &Client, project: &mut Project) -> anyhow::Result<()> {
     let has_host_mounts = |service: &Service| {
         service
             .mounts

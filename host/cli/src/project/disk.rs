@@ -7,11 +7,11 @@ use std::sync::OnceLock;
 use minicloud_compose::{FILE_BYTES_MAX, Files};
 use minicloud_core::text;
 
-pub struct Disk;
+pub(super) struct Disk;
 
 /// Like [`Disk`], and notes the files that it reads.
 #[derive(Default)]
-pub struct NotingDisk(pub RefCell<Vec<PathBuf>>);
+pub(super) struct NotingDisk(pub RefCell<Vec<PathBuf>>);
 
 impl Files for NotingDisk {
     fn read(&self, path: &Path) -> io::Result<String> {

@@ -13,20 +13,20 @@ use minicloud_core::spec::{FileKind, Labels};
 
 use crate::input::content;
 
-pub const KINDS: [FileKind; 2] = [FileKind::Secret, FileKind::Config];
+pub(crate) const KINDS: [FileKind; 2] = [FileKind::Secret, FileKind::Config];
 
 /// The names of secrets and configs in the cluster, by their kind and their name in the project.
 #[derive(Default)]
-pub struct Names(BTreeMap<(FileKind, String), String>);
+pub(crate) struct Names(BTreeMap<(FileKind, String), String>);
 
 /// A secret or config that was created or removed.
-pub struct ChangedFile {
+pub(crate) struct ChangedFile {
     pub kind: FileKind,
     pub name: String,
 }
 
 /// The kind with a capital letter, for the beginning of a line.
-pub fn title(kind: FileKind) -> &'static str {
+pub(crate) fn title(kind: FileKind) -> &'static str {
     match kind {
         FileKind::Secret => "Secret",
         FileKind::Config => "Config",
@@ -35,7 +35,7 @@ pub fn title(kind: FileKind) -> &'static str {
 
 /// Creates the secrets and configs that the services use and that do not exist yet. External ones
 /// must exist. Returns all names, and those that were created.
-pub async fn declare(
+pub(crate) async fn declare(
     client: &Client,
     project: &Project,
 ) -> anyhow::Result<(Names, Vec<ChangedFile>)> {
@@ -68,7 +68,7 @@ pub async fn declare(
 
 /// Returns the names that [`declare`] would, and creates nothing. A file that it would create has the
 /// name from the project with a remark.
-pub async fn find(client: &Client, project: &Project) -> anyhow::Result<Names> {
+pub(crate) async fn find(client: &Client, project: &Project) -> anyhow::Result<Names> {
     let mut names = Names::default();
     for kind in KINDS {
         for file in used(project, kind) {
@@ -86,7 +86,7 @@ pub async fn find(client: &Client, project: &Project) -> anyhow::Result<Names> {
 }
 
 /// Fails if the file of a secret or config has changed. Docker mounts that file, so a restart there would apply it.
-pub async fn check_unchanged(client: &Client, project: &Project) -> anyhow::Result<()> {
+pub(crate) async fn check_unchanged(client: &Client, project: &Project) -> anyhow::Result<()> {
     for kind in KINDS {
         let of_files =
             used(project, kind).filter(|it| matches!(it.content, Some(Content::File(_))));
@@ -105,7 +105,7 @@ pub async fn check_unchanged(client: &Client, project: &Project) -> anyhow::Resu
 }
 
 /// Returns `None` if the file is external.
-pub fn request(file: &ProjectFile, kind: FileKind) -> anyhow::Result<Option<CreateFile>> {
+pub(crate) fn request(file: &ProjectFile, kind: FileKind) -> anyhow::Result<Option<CreateFile>> {
     Ok(content(file, kind)?.map(|data| CreateFile {
         name: file.name.clone(),
         labels: file.labels.clone(),
@@ -114,7 +114,7 @@ pub fn request(file: &ProjectFile, kind: FileKind) -> anyhow::Result<Option<Crea
 }
 
 /// Fails if an external secret or config does not exist.
-pub async fn check_external(client: &Client, project: &Project) -> anyhow::Result<()> {
+pub(crate) async fn check_external(client: &Client, project: &Project) -> anyhow::Result<()> {
     for kind in KINDS {
         for file in used(project, kind).filter(|file| file.content.is_none()) {
             external(client, kind, file).await?;
@@ -124,7 +124,7 @@ pub async fn check_external(client: &Client, project: &Project) -> anyhow::Resul
 }
 
 /// The secrets or configs that a service uses.
-pub fn used(project: &Project, kind: FileKind) -> impl Iterator<Item = &ProjectFile> {
+pub(crate) fn used(project: &Project, kind: FileKind) -> impl Iterator<Item = &ProjectFile> {
     let mut names = BTreeSet::new();
     for service in &project.services {
         names.extend(mounts(service, kind).iter().map(|mount| &mount.name));
@@ -183,7 +183,7 @@ async fn external(client: &Client, kind: FileKind, file: &ProjectFile) -> anyhow
 
 impl Names {
     /// The secrets or configs of a service, as the API expects them.
-    pub fn uses(&self, service: &Service, kind: FileKind) -> Vec<FileUse> {
+    pub(crate) fn uses(&self, service: &Service, kind: FileKind) -> Vec<FileUse> {
         let name = |name: &String| self.0.get(&(kind, name.clone())).unwrap_or(name).clone();
         let file = |mount: &FileMount| FileUse {
             source: name(&mount.name),
@@ -194,7 +194,7 @@ impl Names {
     }
 
     /// The key-value buckets of a service, as the API expects them.
-    pub fn buckets(&self, service: &Service) -> Vec<String> {
+    pub(crate) fn buckets(&self, service: &Service) -> Vec<String> {
         let mut buckets = Vec::new();
         for mut bucket in service.keyvalue.iter().cloned() {
             if let Some(secret) = &mut bucket.password_secret
@@ -217,7 +217,7 @@ impl Names {
 
 /// Removes the secrets and configs of the project that `kept` does not contain. This skips those
 /// that a task still uses; a later call removes them.
-pub async fn prune(
+pub(crate) async fn prune(
     client: &Client,
     is_own: impl Fn(&Labels) -> bool,
     kept: &Names,

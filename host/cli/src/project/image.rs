@@ -16,7 +16,7 @@ use crate::image::transfer::{self, Verb};
 
 /// An image as the API expects it.
 #[derive(Clone, Debug)]
-pub struct Resolved {
+pub(crate) struct Resolved {
     /// A name or a digest.
     pub image: String,
     /// The name to show if `image` is a digest.
@@ -27,7 +27,7 @@ pub struct Resolved {
 
 /// When to build the services that have a `build` section.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum BuildWhen {
+pub(crate) enum BuildWhen {
     /// Build images that the node does not have.
     Missing,
     Always,
@@ -38,7 +38,7 @@ pub enum BuildWhen {
 ///
 /// Named images come first, so that a wrong name fails before a long build. Builds run one after
 /// the other, because each uses all CPU cores.
-pub async fn resolve_all(
+pub(crate) async fn resolve_all(
     client: &Client,
     loaded: &Loaded,
     project: &Project,
@@ -60,7 +60,7 @@ pub async fn resolve_all(
 }
 
 /// Resolves the image of a service, and builds nothing.
-pub async fn resolve_unbuilt(
+pub(crate) async fn resolve_unbuilt(
     client: &Client,
     loaded: &Loaded,
     project: &Project,
@@ -80,7 +80,7 @@ pub async fn resolve_unbuilt(
 
 /// Resolves the image of a service, and builds or pulls it if necessary. `pull` overrides the pull
 /// policy in the file.
-pub async fn resolve(
+pub(crate) async fn resolve(
     client: &Client,
     loaded: &Loaded,
     project: &Project,
@@ -118,7 +118,10 @@ pub async fn resolve(
 }
 
 /// Pulls the image of a service again. Returns `None` if the image does not come from a registry.
-pub async fn pull(client: &Client, service: &Service) -> anyhow::Result<Option<ImageDetail>> {
+pub(crate) async fn pull(
+    client: &Client,
+    service: &Service,
+) -> anyhow::Result<Option<ImageDetail>> {
     match &service.source {
         Source::Image(image) if !is_file(image) && has_registry(image) => {
             transfer::pull(client, image, Verb::Pulling)
@@ -149,7 +152,7 @@ pub(super) async fn is_known(client: &Client, name: &str) -> anyhow::Result<bool
 
 /// The name of the service's image. A build without a name gets the same one as in Docker Compose.
 /// With a context, it is that of the service, because a deployer owns only the names `STACK_*`.
-pub fn name(project: &Project, service: &Service) -> String {
+pub(crate) fn name(project: &Project, service: &Service) -> String {
     let separator = if crate::remote::chosen().is_some() {
         '_'
     } else {
@@ -164,7 +167,7 @@ pub fn name(project: &Project, service: &Service) -> String {
 }
 
 /// What the compose file says about the build of a service, and about its start.
-pub fn options(loaded: &Loaded, service: &Service, source: &Build) -> Options {
+pub(crate) fn options(loaded: &Loaded, service: &Service, source: &Build) -> Options {
     let mut start = Start::default();
     (start.args, start.env) = (service.args.clone(), service.env.clone());
     start.entrypoint = service.settings.entrypoint.clone();
@@ -271,7 +274,7 @@ async fn check_exists(client: &Client, image: &str) -> anyhow::Result<()> {
 }
 
 /// What the value of `image` stands for. `folder` is the directory of the project.
-pub fn argument(folder: &Path, image: &str) -> ImageArgument {
+pub(crate) fn argument(folder: &Path, image: &str) -> ImageArgument {
     if is_file(image) {
         ImageArgument::File(folder.join(image))
     } else {
@@ -280,6 +283,6 @@ pub fn argument(folder: &Path, image: &str) -> ImageArgument {
 }
 
 /// Whether the image is the path of a component file instead of a name.
-pub fn is_file(image: &str) -> bool {
+pub(crate) fn is_file(image: &str) -> bool {
     image.starts_with("./") || image.starts_with("../") || image.ends_with(".wasm")
 }

@@ -15,11 +15,11 @@ use super::disk::{Disk, NotingDisk};
 use super::{check, directories};
 use crate::terminal::output::warn;
 
-pub const PREVIEW_ENV_FILE: &str = ".env.preview";
+pub(crate) const PREVIEW_ENV_FILE: &str = ".env.preview";
 
 #[derive(Args, Clone, Debug, Default)]
 #[command(next_help_heading = "Project")]
-pub struct ProjectArgs {
+pub(crate) struct ProjectArgs {
     /// Path to a compose file, or '-' for standard input; can be repeated, later files override
     /// earlier ones [default: compose.yaml or compose.yml]
     #[arg(short, long, value_name = "FILE")]
@@ -31,7 +31,7 @@ pub struct ProjectArgs {
 /// The same flags for a command in which `-f` has another meaning.
 #[derive(Args, Clone, Debug, Default)]
 #[command(next_help_heading = "Project")]
-pub struct LongProjectArgs {
+pub(crate) struct LongProjectArgs {
     /// Path to a compose file; can be repeated, later files override earlier ones [default:
     /// compose.yaml or compose.yml]
     #[arg(long, value_name = "FILE")]
@@ -41,7 +41,7 @@ pub struct LongProjectArgs {
 }
 
 #[derive(Args, Clone, Debug, Default)]
-pub struct ProjectOptions {
+pub(crate) struct ProjectOptions {
     /// Project name [default: 'name' in the file, or the name of its directory]
     #[arg(short, long, value_name = "NAME")]
     pub project_name: Option<String>,
@@ -67,7 +67,7 @@ impl From<LongProjectArgs> for ProjectArgs {
 
 impl ProjectArgs {
     /// Combines the flags before and after the subcommand. `outer` has those before it.
-    pub fn within(&self, outer: &ProjectArgs) -> ProjectArgs {
+    pub(crate) fn within(&self, outer: &ProjectArgs) -> ProjectArgs {
         let (inner, before) = (&self.options, &outer.options);
         let project_name = inner.project_name.as_ref().or(before.project_name.as_ref());
         let project_directory = inner
@@ -87,18 +87,21 @@ impl ProjectArgs {
     }
 
     /// Loads the compose files.
-    pub fn load(&self) -> anyhow::Result<Loaded> {
+    pub(crate) fn load(&self) -> anyhow::Result<Loaded> {
         self.load_discovered(Ok)
     }
 
     /// Loads the compose files for a deployment. Unless the user names them, the file for production takes
     /// the place of the override file, which is for development.
-    pub fn load_for_production(&self) -> anyhow::Result<Loaded> {
+    pub(crate) fn load_for_production(&self) -> anyhow::Result<Loaded> {
         self.load_discovered(|files| with_override(files, "production"))
     }
 
     /// Loads the compose files for a preview. Of the variables of the shell and of `.env`, only `COMPOSE_*` count.
-    pub fn load_for_preview(&self, mut env: BTreeMap<String, String>) -> anyhow::Result<Loaded> {
+    pub(crate) fn load_for_preview(
+        &self,
+        mut env: BTreeMap<String, String>,
+    ) -> anyhow::Result<Loaded> {
         let mut request = self.request()?;
         if request.files.is_empty() {
             request.files = with_override(discover_files(&self.start(&request))?, "preview")?;
@@ -145,7 +148,7 @@ impl ProjectArgs {
     }
 
     /// The first compose file, if the user names one or the directory has one.
-    pub fn main_file(&self) -> Option<PathBuf> {
+    pub(crate) fn main_file(&self) -> Option<PathBuf> {
         let request = self.request().ok()?;
         let discovered = || discover(&Disk, &self.start(&request)).ok();
         let named = request.files.first().cloned();
@@ -183,7 +186,7 @@ impl ProjectArgs {
     }
 
     /// Loads the project, and prints its warnings.
-    pub fn project(&self, wanted: Wanted) -> anyhow::Result<Project> {
+    pub(crate) fn project(&self, wanted: Wanted) -> anyhow::Result<Project> {
         let loaded = self.load()?;
         let project = self.translate(&loaded, Flavour::Compose, wanted)?;
         print_warnings(&project);
@@ -191,14 +194,18 @@ impl ProjectArgs {
     }
 
     /// Like [`Self::project`], but fails for every mistake that `up` can find without a cluster.
-    pub fn checked(&self, wanted: Wanted) -> anyhow::Result<(Loaded, Project)> {
+    pub(crate) fn checked(&self, wanted: Wanted) -> anyhow::Result<(Loaded, Project)> {
         let mut loaded = self.load()?;
         loaded.share_builds();
         self.check(loaded, wanted)
     }
 
     /// The same for files that stay as they were written.
-    pub fn check(&self, loaded: Loaded, wanted: Wanted) -> anyhow::Result<(Loaded, Project)> {
+    pub(crate) fn check(
+        &self,
+        loaded: Loaded,
+        wanted: Wanted,
+    ) -> anyhow::Result<(Loaded, Project)> {
         let project = self.translate(&loaded, Flavour::Compose, wanted)?;
         print_warnings(&project);
 
@@ -208,7 +215,7 @@ impl ProjectArgs {
     }
 
     /// Translates the loaded files into the services of the project.
-    pub fn translate(
+    pub(crate) fn translate(
         &self,
         loaded: &Loaded,
         flavour: Flavour,
@@ -225,7 +232,7 @@ impl ProjectArgs {
     }
 
     /// The name of the project: from `--project-name`, or from the files.
-    pub fn name(&self) -> anyhow::Result<String> {
+    pub(crate) fn name(&self) -> anyhow::Result<String> {
         match &self.options.project_name {
             Some(name) => Ok(name.clone()),
             None => Ok(self.load()?.name),
@@ -284,7 +291,7 @@ fn discover_files(start: &Path) -> anyhow::Result<Vec<PathBuf>> {
 }
 
 /// Prints the warnings about the compose files of a project.
-pub fn print_warnings(project: &Project) {
+pub(crate) fn print_warnings(project: &Project) {
     for warning in &project.warnings {
         warn(&[warning.to_string()]);
     }

@@ -14,7 +14,7 @@ use crate::flags::parse;
 const OWN_LABELS: [&str; 2] = ["com.docker.", "minicloud."];
 
 /// Fails if the file describes a network differently from how it exists.
-pub async fn check_unchanged(client: &Client, project: &Project) -> anyhow::Result<()> {
+pub(crate) async fn check_unchanged(client: &Client, project: &Project) -> anyhow::Result<()> {
     let existing = client.networks().await?;
     for wanted in project.networks.iter().filter(|network| !network.external) {
         let Some(found) = existing.iter().find(|found| found.name == wanted.name) else {

@@ -17,17 +17,17 @@ use super::load::ProjectArgs;
 use super::stack::NAMESPACE;
 
 /// Label with the name of the project.
-pub const PROJECT: &str = "com.docker.compose.project";
+pub(crate) const PROJECT: &str = "com.docker.compose.project";
 /// Label of the service of `compose run` or `compose exec`, with the name of its project.
-pub const ONE_OFF_OF: &str = "minicloud.compose.run";
+pub(crate) const ONE_OFF_OF: &str = "minicloud.compose.run";
 /// Label with the path of the compose file that has created a volume, or has last declared a service of `compose`.
-pub const FILE: &str = "minicloud.compose.file";
+pub(crate) const FILE: &str = "minicloud.compose.file";
 /// Label of a service with the volumes and networks that its project has created and now declares as external. The
 /// labels of a network cannot change, nor those of a volume before version 0.5, and `stack rm` has no file.
 const EXTERNAL: &str = "minicloud.compose.external";
 
 /// The project or stack for which a command acts.
-pub struct Owner {
+pub(crate) struct Owner {
     pub name: String,
     pub flavour: Flavour,
     /// The real path of the first compose file, unless there is none on the disk.
@@ -39,7 +39,7 @@ pub struct Owner {
 }
 
 impl Owner {
-    pub fn new(args: &ProjectArgs, loaded: &Loaded, flavour: Flavour) -> Owner {
+    pub(crate) fn new(args: &ProjectArgs, loaded: &Loaded, flavour: Flavour) -> Owner {
         let file = args.main_file().filter(|file| file.is_file());
         Owner {
             name: loaded.name.clone(),
@@ -50,7 +50,7 @@ impl Owner {
         }
     }
 
-    pub fn named(name: &str, flavour: Flavour) -> Owner {
+    pub(crate) fn named(name: &str, flavour: Flavour) -> Owner {
         Owner {
             name: name.to_owned(),
             flavour,
@@ -61,18 +61,18 @@ impl Owner {
     }
 
     /// Whether a project of this name and flavour has created the object.
-    pub fn has_created(&self, labels: &Labels) -> bool {
+    pub(crate) fn has_created(&self, labels: &Labels) -> bool {
         labels.get(self.label()) == Some(&self.name)
     }
 
     /// The compose file from which an object comes, if that is another one and still exists.
-    pub fn other_file<'a>(&self, labels: &'a Labels) -> Option<&'a Path> {
+    pub(crate) fn other_file<'a>(&self, labels: &'a Labels) -> Option<&'a Path> {
         let (own, other) = (self.file.as_ref()?, Path::new(labels.get(FILE)?));
         (other != own && other.is_file()).then_some(other)
     }
 
     /// Fails if the project would replace what is not its own. Otherwise labels what it will create.
-    pub async fn claim(&self, client: &Client, project: &mut Project) -> anyhow::Result<()> {
+    pub(crate) async fn claim(&self, client: &Client, project: &mut Project) -> anyhow::Result<()> {
         let existing = client.services().await?;
         for service in &existing {
             self.check_service(service, project)?;
@@ -100,7 +100,7 @@ impl Owner {
     }
 
     /// Fails if the name is in use by the project of another directory, unless the user has chosen it.
-    pub async fn check_directory(
+    pub(crate) async fn check_directory(
         &self,
         client: &Client,
         services: &[ServiceSummary],
@@ -130,7 +130,7 @@ impl Owner {
     }
 
     /// The external objects as `KIND/NAME`: those of the file, or without one, those that `services` have noted.
-    pub fn external(&self, services: &[ServiceSummary]) -> BTreeSet<String> {
+    pub(crate) fn external(&self, services: &[ServiceSummary]) -> BTreeSet<String> {
         if let Some(declared) = &self.declared {
             let external = declared.external.iter();
             return BTreeSet::from_iter(external.map(|(noun, name)| format!("{noun}/{name}")));
@@ -143,7 +143,7 @@ impl Owner {
 
     /// Takes the label of the project from the secrets and configs that the file declares as external, so that
     /// no command removes them with the project.
-    pub async fn release_external_files(&self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn release_external_files(&self, client: &Client) -> anyhow::Result<()> {
         let external = self.external(&[]);
         if external.is_empty() {
             return Ok(());

@@ -7,7 +7,7 @@ use minicloud_client::{Client, ClientError};
 use super::deployment::persist;
 
 /// Waits for a change, or for some seconds. Returns `None` if the preview is gone.
-pub async fn next(
+pub(crate) async fn next(
     client: &Client,
     last: &PreviewSummary,
 ) -> Result<Option<PreviewSummary>, ClientError> {
@@ -20,7 +20,7 @@ pub async fn next(
 }
 
 /// For the answer to a request that names no object. An old node does not know its path.
-pub fn supported<T>(answer: Result<T, ClientError>) -> anyhow::Result<T> {
+pub(crate) fn supported<T>(answer: Result<T, ClientError>) -> anyhow::Result<T> {
     match answer {
         Err(error) if error.kind() == Some(ErrorKind::NotFound) => {
             bail!("this needs version 0.5 on all nodes; upgrade them first")

@@ -9,7 +9,7 @@ use crate::rollout::ports;
 use crate::terminal::output::warn;
 
 /// Waits for the routes of the services, and prints each of their problems once. Returns their URLs.
-pub async fn check<'a>(client: &Client, project: &'a Project) -> Vec<(&'a Service, String)> {
+pub(crate) async fn check<'a>(client: &Client, project: &'a Project) -> Vec<(&'a Service, String)> {
     let exposed = project
         .services
         .iter()

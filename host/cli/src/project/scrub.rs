@@ -10,9 +10,9 @@ use minicloud_node_base::text_file;
 use super::deployment::awaited;
 use super::load::ProjectArgs;
 
-pub const PROFILE: &str = "preview-scrub";
+pub(crate) const PROFILE: &str = "preview-scrub";
 
-pub fn is_job(loaded: &Loaded, key: &str) -> bool {
+pub(crate) fn is_job(loaded: &Loaded, key: &str) -> bool {
     let model = loaded.compose.services.get(key);
     model.is_some_and(|model| {
         model
@@ -26,7 +26,10 @@ pub fn is_job(loaded: &Loaded, key: &str) -> bool {
 
 /// Returns `None` if neither the files of a preview nor those for production have such a job. Otherwise returns the
 /// names of the jobs, as far as they are known.
-pub fn in_files(args: &ProjectArgs, preview: &Loaded) -> anyhow::Result<Option<Vec<String>>> {
+pub(crate) fn in_files(
+    args: &ProjectArgs,
+    preview: &Loaded,
+) -> anyhow::Result<Option<Vec<String>>> {
     let production = args.load_for_production();
     let mut names = BTreeSet::new();
     for loaded in production.iter().chain([preview]) {
@@ -66,14 +69,14 @@ fn is_in_text(args: &ProjectArgs) -> anyhow::Result<bool> {
 }
 
 /// Returns the project as it runs.
-pub fn without(loaded: &Loaded, project: &Project) -> Project {
+pub(crate) fn without(loaded: &Loaded, project: &Project) -> Project {
     let mut rest = project.clone();
     rest.services
         .retain(|service| !is_job(loaded, &service.key));
     rest
 }
 
-pub fn check(loaded: &Loaded, project: &Project) -> anyhow::Result<()> {
+pub(crate) fn check(loaded: &Loaded, project: &Project) -> anyhow::Result<()> {
     for service in without(loaded, project).services {
         if let Some(need) = service.needs.iter().find(|need| is_job(loaded, &need.key)) {
             bail!(
@@ -88,7 +91,7 @@ pub fn check(loaded: &Loaded, project: &Project) -> anyhow::Result<()> {
 }
 
 /// Returns the names of the services that the jobs need. The migrations of the original have run on the data already.
-pub fn needs(loaded: &Loaded, project: &Project) -> Vec<String> {
+pub(crate) fn needs(loaded: &Loaded, project: &Project) -> Vec<String> {
     let mut waiting = Vec::from_iter(
         project
             .services

@@ -21,9 +21,9 @@ use tokio::task::spawn_blocking;
 use super::image;
 use crate::image::build::job;
 use images::Kind;
-pub use volumes::{ANONYMOUS_LABEL, OF_IMAGE_LABEL, unnamed_targets};
+pub(crate) use volumes::{ANONYMOUS_LABEL, OF_IMAGE_LABEL, unnamed_targets};
 
-pub struct Survey<'a> {
+pub(crate) struct Survey<'a> {
     /// The names of the images that the cluster has. `None` without a cluster.
     known: Option<BTreeSet<String>>,
     data_dir: &'a Path,
@@ -34,13 +34,13 @@ pub struct Survey<'a> {
 
 /// Whether builds are examined even if they have neither a Dockerfile nor a command. That installs their packages.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Depth {
+pub(crate) enum Depth {
     Quick,
     Full,
 }
 
 /// Prints the notes, and fails with the obstacles.
-pub async fn for_cluster(
+pub(crate) async fn for_cluster(
     client: &Client,
     loaded: &Loaded,
     project: &mut Project,
@@ -54,7 +54,7 @@ pub async fn for_cluster(
 }
 
 /// Like [`for_cluster`], for a command that changes no service, or for a preview, which receives no env files.
-pub async fn of_builds(
+pub(crate) async fn of_builds(
     client: &Client,
     loaded: &Loaded,
     project: &mut Project,
@@ -74,7 +74,7 @@ async fn quick<'a>(
 }
 
 impl<'a> Survey<'a> {
-    pub fn new(known: Option<BTreeSet<String>>, data_dir: &'a Path) -> Survey<'a> {
+    pub(crate) fn new(known: Option<BTreeSet<String>>, data_dir: &'a Path) -> Survey<'a> {
         Survey {
             known,
             data_dir,
@@ -83,7 +83,7 @@ impl<'a> Survey<'a> {
         }
     }
 
-    pub async fn examine(
+    pub(crate) async fn examine(
         &mut self,
         loaded: &Loaded,
         project: &mut Project,
@@ -193,12 +193,12 @@ impl<'a> Survey<'a> {
     }
 
     /// Prints the notes, and fails with the obstacles.
-    pub fn report(&self) -> anyhow::Result<()> {
+    pub(crate) fn report(&self) -> anyhow::Result<()> {
         report::report(&self.findings)
     }
 
     /// One line for each thing that nothing has looked at.
-    pub fn unchecked(&self) -> Vec<String> {
+    pub(crate) fn unchecked(&self) -> Vec<String> {
         report::unchecked(&self.findings)
     }
 }

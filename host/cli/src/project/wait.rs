@@ -19,7 +19,7 @@ use crate::format::render::one_line;
 use crate::rollout::ports;
 use crate::rollout::progress::{self, Goal};
 use failures::Failures;
-pub use timeout::ProgressTimeout;
+pub(crate) use timeout::ProgressTimeout;
 
 /// Give up on a service after this time without progress.
 const NO_PROGRESS_MAX: Duration = Duration::from_secs(60);
@@ -27,7 +27,7 @@ const NO_PROGRESS_MAX: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The conditions that other services wait for, by the key of the service that must fulfil them.
-pub fn conditions(project: &Project) -> BTreeMap<&str, Vec<Condition>> {
+pub(crate) fn conditions(project: &Project) -> BTreeMap<&str, Vec<Condition>> {
     let mut conditions: BTreeMap<&str, Vec<Condition>> = BTreeMap::new();
     for service in &project.services {
         for need in &service.needs {
@@ -41,7 +41,7 @@ pub fn conditions(project: &Project) -> BTreeMap<&str, Vec<Condition>> {
 }
 
 /// Waits for a service on which others depend, like [`service`].
-pub async fn dependency(
+pub(crate) async fn dependency(
     client: &Client,
     service: &Service,
     until: Condition,
@@ -66,7 +66,7 @@ pub async fn dependency(
 /// - if the tasks of a slot have failed too often, see [`Failures`];
 /// - if nothing has changed for [`NO_PROGRESS_MAX`], for example because no node can run the task. See
 ///   [`ProgressTimeout::Default`] for the exception.
-pub async fn service(client: &Client, name: &str, until: Condition) -> anyhow::Result<()> {
+pub(crate) async fn service(client: &Client, name: &str, until: Condition) -> anyhow::Result<()> {
     wait_until(client, name, until)
         .await
         .with_context(|| format!("service {name}"))
@@ -139,7 +139,7 @@ fn has_no_time_limit(progress: &Progress, until: Condition) -> bool {
 
 /// Waits until the service has converged. Fails if it cannot converge, or if nothing changes within
 /// `progress_timeout`.
-pub async fn converged(
+pub(crate) async fn converged(
     client: &Client,
     name: &str,
     progress_timeout: ProgressTimeout,
@@ -148,7 +148,7 @@ pub async fn converged(
 }
 
 /// Like [`converged`], but returns as soon as all tasks of the new version run.
-pub async fn updated(
+pub(crate) async fn updated(
     client: &Client,
     name: &str,
     progress_timeout: ProgressTimeout,
@@ -160,7 +160,7 @@ pub async fn updated(
 }
 
 /// Returns a service to its version before a failed update, unless it does so by itself.
-pub async fn roll_back(client: &Client, name: &str) -> anyhow::Result<()> {
+pub(crate) async fn roll_back(client: &Client, name: &str) -> anyhow::Result<()> {
     let update = client.service(name).await?.update;
     let is_returning = update.is_some_and(|update| {
         use UpdateState::{RollbackCompleted, RollbackPaused, RollbackStarted};
@@ -201,7 +201,7 @@ async fn converged_or(
 }
 
 /// Like [`converged`], but also fails if new tasks keep failing.
-pub async fn stable(
+pub(crate) async fn stable(
     client: &Client,
     name: &str,
     goal: Goal,
@@ -222,7 +222,7 @@ pub async fn stable(
 }
 
 /// Waits until the service has started, its published ports are open, and it listens on one of them.
-pub async fn serving(client: &Client, service: &Service) -> anyhow::Result<()> {
+pub(crate) async fn serving(client: &Client, service: &Service) -> anyhow::Result<()> {
     self::service(client, &service.name, Condition::Started).await?;
     match ports::closed(client, &service.name)
         .await?
@@ -254,6 +254,6 @@ fn is_fulfilled(progress: &Progress, until: Condition) -> bool {
 }
 
 /// Why not all tasks of the service are running: their number, and the first error.
-pub fn reason(progress: &Progress) -> String {
+pub(crate) fn reason(progress: &Progress) -> String {
     one_line(&progress.shortfall())
 }

@@ -6,7 +6,7 @@ use minicloud_compose::{Loaded, Mode, Service, Source};
 use super::scrub;
 
 /// Whether the service has one replica, and nothing in the files shows that it has clients.
-pub fn works_alone(loaded: &Loaded, service: &Service) -> bool {
+pub(super) fn works_alone(loaded: &Loaded, service: &Service) -> bool {
     let Some(model) = loaded.compose.services.get(&service.key) else {
         return false;
     };

@@ -31,7 +31,7 @@ const CLOSE_WAIT: Duration = Duration::from_millis(1);
 const PUBLIC_ADDRESSES_MAX: usize = 32;
 
 #[derive(Clone)]
-pub struct Connection(Arc<Shared>);
+pub(super) struct Connection(Arc<Shared>);
 
 struct Shared {
     /// The name under which the context is stored.
@@ -67,7 +67,7 @@ enum Failure {
 }
 
 impl Connection {
-    pub fn new(context: Context, name: Option<&str>) -> anyhow::Result<Connection> {
+    pub(super) fn new(context: Context, name: Option<&str>) -> anyhow::Result<Connection> {
         let mut runtime = tokio::runtime::Builder::new_multi_thread();
         let runtime = runtime.worker_threads(1).enable_all().build()?;
         let identity = Some(context.identity.as_str()).filter(|pem| !pem.is_empty());
@@ -87,19 +87,19 @@ impl Connection {
     }
 
     /// The context, with what this connection has learned.
-    pub fn context(&self) -> Context {
+    pub(super) fn context(&self) -> Context {
         self.0.state.lock().context.clone()
     }
 
     /// Closes the link before the process ends.
-    pub fn close(&self) {
+    pub(super) fn close(&self) {
         if self.begin_to_close() {
             self.0.runtime.block_on(async { sleep(CLOSE_WAIT).await });
         }
     }
 
     /// Returns whether there was a link.
-    pub fn begin_to_close(&self) -> bool {
+    pub(super) fn begin_to_close(&self) -> bool {
         let current = self.0.state.lock().current.take();
         let close = |own: &Current| own.link.close(CloseCode::Shutdown, "the command has ended");
         current.inspect(close).is_some()

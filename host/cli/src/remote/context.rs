@@ -15,16 +15,16 @@ use tempfile::NamedTempFile;
 use crate::input::home;
 
 /// The name that stands for the node on this machine, as in Docker.
-pub const LOCAL: &str = "default";
+pub(crate) const LOCAL: &str = "default";
 
 const CURRENT: &str = "current-context";
 const NAME_CHARS_MAX: usize = 100;
 /// The disk space for the files of one login.
 const LOGIN_BYTES: usize = 16 << 10;
-pub const CONTEXT_BYTES_MAX: u64 = 64 << 10;
+pub(crate) const CONTEXT_BYTES_MAX: u64 = 64 << 10;
 
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
-pub struct Context {
+pub(crate) struct Context {
     pub cluster_id: ClusterId,
     pub user: String,
     /// As the user has typed it, with a port. It can be a name, or a public address in front of a manager.
@@ -51,10 +51,10 @@ pub struct Context {
 }
 
 /// The folder with the contexts.
-pub struct Contexts(PathBuf);
+pub(crate) struct Contexts(PathBuf);
 
 impl Context {
-    pub fn parse(text: &str) -> anyhow::Result<Context> {
+    pub(crate) fn parse(text: &str) -> anyhow::Result<Context> {
         // The error of the parser can quote the key.
         let context: Context = serde_json::from_str(text)
             .map_err(|error| anyhow!("line {} is not part of a context", error.line().max(1)))?;
@@ -62,12 +62,12 @@ impl Context {
         Ok(context)
     }
 
-    pub fn fingerprint(&self) -> anyhow::Result<Fingerprint> {
+    pub(crate) fn fingerprint(&self) -> anyhow::Result<Fingerprint> {
         hex::FromHex::from_hex(&self.authority).context("the fingerprint of the cluster is damaged")
     }
 
     /// All addresses to try, the most promising first.
-    pub fn addresses(&self) -> Vec<String> {
+    pub(crate) fn addresses(&self) -> Vec<String> {
         let mut addresses = vec![self.address.clone()];
         let others = self.other_addresses.iter().chain(&self.public_addresses);
         let managers = self.managers.iter().map(ToString::to_string);
@@ -82,15 +82,15 @@ impl Context {
 }
 
 impl Contexts {
-    pub fn of_user() -> anyhow::Result<Contexts> {
+    pub(crate) fn of_user() -> anyhow::Result<Contexts> {
         Ok(Contexts(home::config_folder()?.join("minicloud")))
     }
 
-    pub fn folder(&self) -> &Path {
+    pub(crate) fn folder(&self) -> &Path {
         &self.0
     }
 
-    pub fn names(&self) -> Vec<String> {
+    pub(crate) fn names(&self) -> Vec<String> {
         let entries = fs::read_dir(self.0.join("contexts"))
             .into_iter()
             .flatten()
@@ -103,11 +103,11 @@ impl Contexts {
         names
     }
 
-    pub fn exists(&self, name: &str) -> bool {
+    pub(crate) fn exists(&self, name: &str) -> bool {
         self.path(name).is_ok_and(|path| path.exists())
     }
 
-    pub fn load(&self, name: &str) -> anyhow::Result<Context> {
+    pub(crate) fn load(&self, name: &str) -> anyhow::Result<Context> {
         let path = self.path(name)?;
         let text = fs::File::open(&path).and_then(|file| text::read(file, CONTEXT_BYTES_MAX));
         let parsed = match text {
@@ -122,24 +122,24 @@ impl Contexts {
         })
     }
 
-    pub fn store(&self, name: &str, context: &Context) -> anyhow::Result<()> {
+    pub(crate) fn store(&self, name: &str, context: &Context) -> anyhow::Result<()> {
         write(&self.path(name)?, &serde_json::to_vec_pretty(context)?)
     }
 
     /// Fails if a context cannot be stored, before a login uses up its token.
-    pub fn check_writable(&self) -> anyhow::Result<()> {
+    pub(crate) fn check_writable(&self) -> anyhow::Result<()> {
         let folder = self.0.join("contexts");
         let probe = stage(&folder, &[0; LOGIN_BYTES]).map(drop);
         probe.with_context(|| format!("cannot write to {}", folder.display()))
     }
 
     /// Makes other logins wait until the file is dropped. Returns `None` if the file system has no locks.
-    pub fn lock(&self) -> Option<fs::File> {
+    pub(crate) fn lock(&self) -> Option<fs::File> {
         let folder = fs::File::open(&self.0).ok()?;
         folder.lock().ok().map(|()| folder)
     }
 
-    pub fn remove(&self, name: &str) -> anyhow::Result<()> {
+    pub(crate) fn remove(&self, name: &str) -> anyhow::Result<()> {
         if self.current().is_ok_and(|current| current == name) {
             self.set_current(LOCAL)?;
         }
@@ -151,7 +151,7 @@ impl Contexts {
     }
 
     /// The context that `context use` has chosen. A damaged file must not send a command to this machine.
-    pub fn current(&self) -> anyhow::Result<String> {
+    pub(crate) fn current(&self) -> anyhow::Result<String> {
         let path = self.0.join(CURRENT);
         // A user who may not enter the folder, for example after `su`, has chosen no context.
         if !path.exists() {
@@ -173,7 +173,7 @@ impl Contexts {
         })
     }
 
-    pub fn set_current(&self, name: &str) -> anyhow::Result<()> {
+    pub(crate) fn set_current(&self, name: &str) -> anyhow::Result<()> {
         write(&self.0.join(CURRENT), format!("{name}\n").as_bytes())
     }
 
@@ -184,7 +184,7 @@ impl Contexts {
 }
 
 /// The context of a command without flags, or `None` for the node on this machine.
-pub fn current() -> anyhow::Result<Option<String>> {
+pub(crate) fn current() -> anyhow::Result<Option<String>> {
     let name = match (from_env(), Contexts::of_user()) {
         (None, Ok(contexts)) => Some(contexts.current()?),
         (name, _) => name,
@@ -193,13 +193,13 @@ pub fn current() -> anyhow::Result<Option<String>> {
 }
 
 /// The context from the environment. An empty variable counts as unset.
-pub fn from_env() -> Option<String> {
+pub(crate) fn from_env() -> Option<String> {
     let name = std::env::var_os("MINICLOUD_CONTEXT").filter(|name| !name.is_empty());
     name.map(|name| name.to_string_lossy().into_owned())
 }
 
 /// For a command that has changed the current context.
-pub fn warn_if_overridden() {
+pub(crate) fn warn_if_overridden() {
     for variable in ["MINICLOUD_CONTEXT", "MINICLOUD_DATA_DIR"] {
         if std::env::var_os(variable).is_some_and(|value| !value.is_empty()) {
             eprintln!("warning: {variable} overrides the current context; unset it");
@@ -207,7 +207,7 @@ pub fn warn_if_overridden() {
     }
 }
 
-pub fn check_name(name: &str) -> anyhow::Result<()> {
+pub(crate) fn check_name(name: &str) -> anyhow::Result<()> {
     if name == LOCAL {
         bail!("the context '{LOCAL}' is the node on this machine; use another name");
     }

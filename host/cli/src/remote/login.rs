@@ -14,7 +14,7 @@ use crate::runtime::block_on;
 
 /// Logs in at one of the addresses, which commas separate, and stores the context. Its default name is the host of the
 /// first address. Returns the name.
-pub fn log_in(
+pub(crate) fn log_in(
     token: &LoginToken,
     addresses: &str,
     name: Option<&str>,
@@ -95,11 +95,11 @@ fn vacate(contexts: &Contexts, name: &str, new: &Context) -> anyhow::Result<()> 
 }
 
 /// Returns the host, and the address with its port.
-pub fn with_port(text: &str) -> anyhow::Result<(String, String)> {
+pub(crate) fn with_port(text: &str) -> anyhow::Result<(String, String)> {
     with_default_port(text, NODE_PORT)
 }
 
-pub fn with_default_port(text: &str, default_port: u16) -> anyhow::Result<(String, String)> {
+pub(crate) fn with_default_port(text: &str, default_port: u16) -> anyhow::Result<(String, String)> {
     let text = text.trim();
     let ip = text.trim_matches(['[', ']']).parse::<IpAddr>();
     let socket = text

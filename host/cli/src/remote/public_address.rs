@@ -8,7 +8,7 @@ use super::login::with_default_port;
 
 /// The value of `--public-addr`.
 #[derive(Clone, Debug)]
-pub enum PublicAddress {
+pub(crate) enum PublicAddress {
     /// Users do not reach the node.
     None,
     At(String),
@@ -16,7 +16,7 @@ pub enum PublicAddress {
 
 impl PublicAddress {
     /// For clap.
-    pub fn parse(text: &str) -> Result<PublicAddress, String> {
+    pub(crate) fn parse(text: &str) -> Result<PublicAddress, String> {
         if text == "none" {
             return Ok(PublicAddress::None);
         }
@@ -27,7 +27,7 @@ impl PublicAddress {
 
 /// Returns the addresses of a node besides `advertised`: that of the flag, or else those of the host to which `ssh`
 /// connects. Its name may be known only on this machine, so its IP addresses follow.
-pub fn candidates(
+pub(crate) fn candidates(
     flag: Option<&PublicAddress>,
     ssh_host: Option<String>,
     advertised: SocketAddr,

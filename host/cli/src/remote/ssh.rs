@@ -51,7 +51,7 @@ const RECEIVE: &str = concat!(
 /// Without this file, the next node replaces the others.
 const FORGET_NODE: &str = r#"systemctl stop minicloud; rm -f "$1/node.json""#;
 
-pub struct Server {
+pub(crate) struct Server {
     shell: Shell,
     /// The output of the probes.
     facts: String,
@@ -64,7 +64,7 @@ pub struct Server {
 impl Server {
     /// Finds out what the server has, and changes nothing. `binary` is the file or the release that
     /// [`Server::install`] uses.
-    pub fn connect(destination: &str, binary: Option<&Path>) -> anyhow::Result<Server> {
+    pub(crate) fn connect(destination: &str, binary: Option<&Path>) -> anyhow::Result<Server> {
         let binary = binary.map(Source::new).transpose()?;
 
         let shell = Shell::new(destination)?;
@@ -120,21 +120,21 @@ impl Server {
         Ok(())
     }
 
-    pub fn has_node(&self) -> bool {
+    pub(crate) fn has_node(&self) -> bool {
         self.has("node")
     }
 
-    pub fn hostname(&self) -> &str {
+    pub(crate) fn hostname(&self) -> &str {
         self.fact("hostname")
     }
 
     /// The name or address to which `ssh` connects.
-    pub fn host(&self) -> Option<String> {
+    pub(crate) fn host(&self) -> Option<String> {
         self.shell.host()
     }
 
     /// Installs the binary and the service. A server that has the package keeps its binary.
-    pub fn install(&mut self) -> anyhow::Result<()> {
+    pub(crate) fn install(&mut self) -> anyhow::Result<()> {
         let destination = self.shell.destination.clone();
         if let Ok(free_bytes) = self.fact("free").parse() {
             space::check_free(Path::new(SYSTEM_FOLDER), free_bytes)
@@ -185,20 +185,20 @@ impl Server {
     }
 
     /// Runs a command for the node of the service, and never for another one on the server. Returns its output.
-    pub fn ask_node(&self, args: &[&str]) -> anyhow::Result<String> {
+    pub(crate) fn ask_node(&self, args: &[&str]) -> anyhow::Result<String> {
         let program = [self.program, "--data-dir", SYSTEM_FOLDER];
         self.run(&[&program, args].concat(), b"")
     }
 
     /// Runs a command that needs no node, and returns its output. Secrets belong in `input`, because
     /// other users of the server can see the arguments.
-    pub fn minicloud(&self, args: &[&str], input: &str) -> anyhow::Result<String> {
+    pub(crate) fn minicloud(&self, args: &[&str], input: &str) -> anyhow::Result<String> {
         let program = [self.program, "--context", super::context::LOCAL];
         self.run(&[&program, args].concat(), input.as_bytes())
     }
 
     /// Describes the node. Waits if it is starting, as after a command that was interrupted.
-    pub fn info(&self) -> anyhow::Result<Info> {
+    pub(crate) fn info(&self) -> anyhow::Result<Info> {
         let deadline = Instant::now() + START_TIMEOUT;
         loop {
             // The warnings of this command would repeat those of `join`.
@@ -216,7 +216,7 @@ impl Server {
     }
 
     /// Removes the node that this command has created, if there is one. Its volumes stay.
-    pub fn remove_node(&self) -> anyhow::Result<()> {
+    pub(crate) fn remove_node(&self) -> anyhow::Result<()> {
         match self.ask_node(&["leave", "--force"]) {
             Err(error) if error.to_string().contains("no node in ") => Ok(()),
             Err(_) if !self.is_restricted => self
@@ -262,7 +262,7 @@ impl Server {
 }
 
 /// Whether `init` or `join` has found the node of another command, which must stay.
-pub fn has_met_another_node(error: &anyhow::Error) -> bool {
+pub(crate) fn has_met_another_node(error: &anyhow::Error) -> bool {
     let message = error.to_string();
     ["a node is already", "a node already", "in use by process"]
         .iter()

@@ -12,7 +12,7 @@ const ROUTES_WAIT_MAX: Duration = Duration::from_secs(15);
 const ROUTES_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Prints the problems and the URLs of a service.
-pub async fn report(client: &Client, service: &str) -> anyhow::Result<()> {
+pub(crate) async fn report(client: &Client, service: &str) -> anyhow::Result<()> {
     for url in check(client, service).await? {
         say!("Service {service} answers at {url}");
     }
@@ -20,7 +20,7 @@ pub async fn report(client: &Client, service: &str) -> anyhow::Result<()> {
 }
 
 /// Waits for the routes of a service, and prints its problems. Returns its URLs.
-pub async fn check(client: &Client, service: &str) -> anyhow::Result<Vec<String>> {
+pub(crate) async fn check(client: &Client, service: &str) -> anyhow::Result<Vec<String>> {
     let detail = wait_for_routes(client, service).await?;
     warn(&closed_ports(&detail));
     warn(&detail.route_warnings);
@@ -28,7 +28,10 @@ pub async fn check(client: &Client, service: &str) -> anyhow::Result<Vec<String>
 }
 
 /// Returns the service when its routes work, or with a warning if that takes too long.
-pub async fn wait_for_routes(client: &Client, service: &str) -> anyhow::Result<ServiceDetail> {
+pub(crate) async fn wait_for_routes(
+    client: &Client,
+    service: &str,
+) -> anyhow::Result<ServiceDetail> {
     let deadline = Instant::now() + ROUTES_WAIT_MAX;
     let mut detail = client.service(service).await?;
     while detail.routes_pending && Instant::now() < deadline {
@@ -45,7 +48,7 @@ pub async fn wait_for_routes(client: &Client, service: &str) -> anyhow::Result<S
 }
 
 /// One line for each port of the service that a node could not open.
-pub async fn closed(client: &Client, service: &str) -> anyhow::Result<Vec<String>> {
+pub(crate) async fn closed(client: &Client, service: &str) -> anyhow::Result<Vec<String>> {
     Ok(closed_ports(&client.service(service).await?))
 }
 

@@ -67,7 +67,7 @@ impl Display {
 
 /// What a command waits for. It determines whether an automatic rollback is a failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Goal {
+pub(crate) enum Goal {
     /// The tasks run the new version of the service. A rollback is a failure.
     NewVersion,
     /// The tasks run the previous version of the service again.
@@ -78,13 +78,13 @@ pub enum Goal {
 
 /// Waits until the service has converged to its new version, and warns about closed ports. With
 /// `--detach`, this returns immediately.
-pub async fn wait(client: &Client, service: &str, waiting: WaitFlags) -> anyhow::Result<()> {
+pub(crate) async fn wait(client: &Client, service: &str, waiting: WaitFlags) -> anyhow::Result<()> {
     wait_for(client, service, waiting, Goal::NewVersion).await?;
     report_ports(client, service, waiting).await
 }
 
 /// Prints where the service answers, as far as the flags allow.
-pub async fn report_ports(
+pub(crate) async fn report_ports(
     client: &Client,
     service: &str,
     waiting: WaitFlags,
@@ -97,7 +97,7 @@ pub async fn report_ports(
 }
 
 /// Waits until the service has reached the goal. With `--detach`, this returns immediately.
-pub async fn wait_for(
+pub(crate) async fn wait_for(
     client: &Client,
     service: &str,
     waiting: WaitFlags,
@@ -160,7 +160,7 @@ async fn watch(
 }
 
 /// The final result, or `None` if the service is still making progress.
-pub fn result(service: &str, goal: Goal, progress: &Progress) -> Option<anyhow::Result<()>> {
+pub(crate) fn result(service: &str, goal: Goal, progress: &Progress) -> Option<anyhow::Result<()>> {
     if progress.removed {
         return Some(Err(anyhow!("service {service} was removed")));
     }
@@ -202,7 +202,7 @@ fn update_error(service: &str, progress: &Progress) -> anyhow::Error {
 
 /// Waits until the tasks of a removed service have stopped. With `--detach`, this returns
 /// immediately.
-pub async fn wait_for_removal(
+pub(crate) async fn wait_for_removal(
     client: &Client,
     service: &str,
     waiting: WaitFlags,

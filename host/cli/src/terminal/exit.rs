@@ -3,14 +3,14 @@ use std::fmt;
 
 /// The exit code of this program, and the reason for it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Exit {
+pub(crate) struct Exit {
     pub code: u8,
     /// Printed on standard error. `None` if the output of the task already explains the exit code.
     pub reason: Option<String>,
 }
 
 impl Exit {
-    pub fn new(code: u8, reason: impl Into<String>) -> Exit {
+    pub(crate) fn new(code: u8, reason: impl Into<String>) -> Exit {
         Exit {
             code,
             reason: Some(reason.into()),

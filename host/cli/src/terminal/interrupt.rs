@@ -6,43 +6,43 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 
 /// The user has interrupted the command with Ctrl-C.
 #[derive(Debug)]
-pub struct Interrupted {
+pub(crate) struct Interrupted {
     /// The command that shows the state of the operation.
     command: String,
 }
 
 impl Interrupted {
-    pub fn service(service: &str) -> Self {
+    pub(crate) fn service(service: &str) -> Self {
         Interrupted {
             command: format!("service ps {service}"),
         }
     }
 
-    pub fn stack(stack: &str) -> Self {
+    pub(crate) fn stack(stack: &str) -> Self {
         Interrupted {
             command: format!("stack ps {stack}"),
         }
     }
 
-    pub fn deployment(stack: &str) -> Self {
+    pub(crate) fn deployment(stack: &str) -> Self {
         Interrupted {
             command: format!("stack history {stack}"),
         }
     }
 
-    pub fn preview() -> Self {
+    pub(crate) fn preview() -> Self {
         Interrupted {
             command: "preview ls".to_owned(),
         }
     }
 
-    pub fn upgrade() -> Self {
+    pub(crate) fn upgrade() -> Self {
         Interrupted {
             command: "upgrade".to_owned(),
         }
     }
 
-    pub fn node(node: &str) -> Self {
+    pub(crate) fn node(node: &str) -> Self {
         Interrupted {
             command: format!("node ps {node}"),
         }
@@ -62,14 +62,14 @@ impl fmt::Display for Interrupted {
 impl std::error::Error for Interrupted {}
 
 /// Resolves when the user presses Ctrl-C.
-pub async fn interrupted() {
+pub(crate) async fn interrupted() {
     if tokio::signal::ctrl_c().await.is_err() {
         std::future::pending().await
     }
 }
 
 /// The signals that end a command: SIGINT from Ctrl-C, SIGTERM, and SIGHUP from a closed terminal.
-pub struct Signals {
+pub(crate) struct Signals {
     interrupt: Signal,
     terminate: Signal,
     /// `None` if the process ignores this signal.
@@ -78,7 +78,7 @@ pub struct Signals {
 
 impl Signals {
     /// From now on, these signals do not end the process.
-    pub fn listen() -> io::Result<Signals> {
+    pub(crate) fn listen() -> io::Result<Signals> {
         let hang_up = (!ignores_hang_up()).then(|| signal(SignalKind::hangup()));
         Ok(Signals {
             interrupt: signal(SignalKind::interrupt())?,
@@ -88,7 +88,7 @@ impl Signals {
     }
 
     /// Waits for the next signal. Returns its exit code, as in a shell: 128 plus its number.
-    pub async fn next(&mut self) -> u8 {
+    pub(crate) async fn next(&mut self) -> u8 {
         let hang_up = async {
             match &mut self.hang_up {
                 Some(signal) => signal.recv().await,

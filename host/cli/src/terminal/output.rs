@@ -18,8 +18,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::Context;
 
-pub use escape::escaped;
-pub use log_writer::{Escaping, LogWriter, log_lines};
+pub(crate) use escape::escaped;
+pub(crate) use log_writer::{Escaping, LogWriter, log_lines};
 
 // Unit tests get the same results whether or not they run on a terminal.
 static STDOUT_IS_TERMINAL: LazyLock<bool> =
@@ -30,7 +30,7 @@ static STDOUT_IS_CLOSED: AtomicBool = AtomicBool::new(false);
 
 /// The reader of standard output has closed it.
 #[derive(Debug)]
-pub struct Closed;
+pub(crate) struct Closed;
 
 impl fmt::Display for Closed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -41,12 +41,12 @@ impl fmt::Display for Closed {
 impl std::error::Error for Closed {}
 
 /// Whether standard output is a terminal.
-pub fn is_terminal() -> bool {
+pub(crate) fn is_terminal() -> bool {
     *STDOUT_IS_TERMINAL
 }
 
 /// The text as standard output shows it. Use this before you measure text or add colours to it.
-pub fn shown(text: &str) -> Cow<'_, str> {
+pub(crate) fn shown(text: &str) -> Cow<'_, str> {
     if is_terminal() {
         escaped(text).into()
     } else {
@@ -56,18 +56,18 @@ pub fn shown(text: &str) -> Cow<'_, str> {
 
 /// Replaces line breaks and tabs with spaces. Other control characters are escaped for a terminal,
 /// and otherwise become spaces too.
-pub fn one_line(text: &str) -> String {
+pub(crate) fn one_line(text: &str) -> String {
     let line = text.trim_end().replace("\r\n", "  ");
     shown(&line).replace(char::is_control, " ")
 }
 
 /// Writes one line. The macro [`say!`] calls this function.
-pub fn line(line: fmt::Arguments<'_>) -> anyhow::Result<()> {
+pub(crate) fn line(line: fmt::Arguments<'_>) -> anyhow::Result<()> {
     text(&format!("{line}\n"))
 }
 
 /// Writes text that contains its own line ends.
-pub fn text(text: &str) -> anyhow::Result<()> {
+pub(crate) fn text(text: &str) -> anyhow::Result<()> {
     match raw(shown(text).as_bytes()) {
         Err(error) if error.is::<Closed>() => {
             STDOUT_IS_CLOSED.store(true, Ordering::Relaxed);
@@ -78,7 +78,7 @@ pub fn text(text: &str) -> anyhow::Result<()> {
 }
 
 /// Fails with [`Closed`] if [`text`] has found that nobody reads.
-pub fn check_open() -> Result<(), Closed> {
+pub(crate) fn check_open() -> Result<(), Closed> {
     match STDOUT_IS_CLOSED.load(Ordering::Relaxed) {
         true => Err(Closed),
         false => Ok(()),
@@ -86,7 +86,7 @@ pub fn check_open() -> Result<(), Closed> {
 }
 
 /// Writes one line to standard error. A failure is ignored, because it cannot be reported.
-pub fn error_line(line: fmt::Arguments<'_>) {
+pub(crate) fn error_line(line: fmt::Arguments<'_>) {
     let mut line = format!("{line}\n");
     if *STDERR_IS_TERMINAL {
         line = escaped(&line);
@@ -95,7 +95,7 @@ pub fn error_line(line: fmt::Arguments<'_>) {
 }
 
 /// Writes bytes unchanged, even to a terminal. The caller must escape what others have written.
-pub fn raw(bytes: &[u8]) -> anyhow::Result<()> {
+pub(crate) fn raw(bytes: &[u8]) -> anyhow::Result<()> {
     let mut stdout = io::stdout().lock();
     check(stdout.write_all(bytes).and_then(|()| stdout.flush()))
 }
@@ -124,13 +124,13 @@ macro_rules! say {
 pub(crate) use say;
 
 /// Prints warnings on standard error, so that scripts read only the result from standard output.
-pub fn warn(warnings: &[String]) {
+pub(crate) fn warn(warnings: &[String]) {
     for warning in warnings {
         eprintln!("warning: {warning}");
     }
 }
 
 /// Prints an error and its causes on one line of standard error.
-pub fn print_error(error: &impl fmt::Display) {
+pub(crate) fn print_error(error: &impl fmt::Display) {
     eprintln!("error: {}", one_line(&format!("{error:#}")));
 }

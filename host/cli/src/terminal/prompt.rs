@@ -3,9 +3,9 @@ use anyhow::{Context, bail};
 use rustyline::DefaultEditor;
 use rustyline::error::ReadlineError;
 
-pub struct Prompt(DefaultEditor);
+pub(crate) struct Prompt(DefaultEditor);
 
-pub enum Typed {
+pub(crate) enum Typed {
     Line(String),
     /// Ctrl-C.
     Cancelled,
@@ -14,12 +14,12 @@ pub enum Typed {
 }
 
 impl Prompt {
-    pub fn new() -> anyhow::Result<Prompt> {
+    pub(crate) fn new() -> anyhow::Result<Prompt> {
         let editor = DefaultEditor::new().context("cannot use the terminal")?;
         Ok(Prompt(editor))
     }
 
-    pub fn read(&mut self, prompt: &str) -> anyhow::Result<Typed> {
+    pub(crate) fn read(&mut self, prompt: &str) -> anyhow::Result<Typed> {
         match self.0.readline(prompt) {
             Ok(line) => Ok(Typed::Line(line)),
             Err(ReadlineError::Interrupted) => Ok(Typed::Cancelled),
@@ -29,7 +29,7 @@ impl Prompt {
     }
 
     /// Returns the answer to a question. Fails if the user gives up.
-    pub fn answer(&mut self, question: &str) -> anyhow::Result<String> {
+    pub(crate) fn answer(&mut self, question: &str) -> anyhow::Result<String> {
         match self.read(question)? {
             Typed::Line(line) => Ok(line.trim().to_owned()),
             Typed::Cancelled | Typed::End => bail!("cancelled"),
@@ -37,7 +37,7 @@ impl Prompt {
     }
 
     /// Adds to the history, which ends with the process.
-    pub fn remember(&mut self, entry: &str) {
+    pub(crate) fn remember(&mut self, entry: &str) {
         self.0.add_history_entry(entry).ok();
     }
 }

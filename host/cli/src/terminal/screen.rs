@@ -13,13 +13,13 @@ const KEYS_MAX: usize = 16;
 const SIZE_DEFAULT: (usize, usize) = (80, 24);
 
 /// The alternate screen of the terminal. Keys are not echoed, and can be read one by one.
-pub struct Screen {
+pub(crate) struct Screen {
     /// The terminal settings to restore when the view is closed.
     saved_settings: Option<Termios>,
 }
 
 impl Screen {
-    pub fn open() -> anyhow::Result<Screen> {
+    pub(crate) fn open() -> anyhow::Result<Screen> {
         let screen = Screen {
             saved_settings: disable_echo(),
         };
@@ -28,7 +28,7 @@ impl Screen {
     }
 
     /// Size of the terminal in columns and lines.
-    pub fn size() -> (usize, usize) {
+    pub(crate) fn size() -> (usize, usize) {
         let size = tcgetwinsize(io::stdout())
             .map(|size| (usize::from(size.ws_col), usize::from(size.ws_row)));
         size.ok()
@@ -37,7 +37,7 @@ impl Screen {
     }
 
     /// Width of the terminal in columns. If the output is not a terminal, the width is unlimited.
-    pub fn width() -> usize {
+    pub(crate) fn width() -> usize {
         if io::stdout().is_terminal() {
             Screen::size().0
         } else {
@@ -46,14 +46,14 @@ impl Screen {
     }
 
     /// Cuts the lines to the width of the terminal, so that it does not wrap them.
-    pub fn fitted(lines: &[String]) -> Vec<String> {
+    pub(crate) fn fitted(lines: &[String]) -> Vec<String> {
         let (columns, _) = Screen::size();
         lines.iter().map(|line| cut(line, columns)).collect()
     }
 
     /// Redraws the screen in a single write, which avoids flicker. The lines can contain colours, so
     /// the caller must escape what others have written.
-    pub fn draw(&self, lines: &[String]) -> anyhow::Result<()> {
+    pub(crate) fn draw(&self, lines: &[String]) -> anyhow::Result<()> {
         output::raw(frame(lines, Screen::size()).as_bytes())
     }
 }
@@ -131,7 +131,7 @@ fn disable_echo() -> Option<Termios> {
 }
 
 /// Receives keys as they are pressed. The thread that reads them runs until the process ends.
-pub fn keys() -> mpsc::Receiver<u8> {
+pub(crate) fn keys() -> mpsc::Receiver<u8> {
     let (sender, keys) = mpsc::channel(KEYS_MAX);
     if io::stdin().is_terminal() {
         std::thread::spawn(move || {

@@ -1,7 +1,7 @@
 //! Quotes text for the commands that users copy, and for those that `ssh` runs.
 
 /// Quotes `text` so that a shell reads it as one word.
-pub fn shell_word(text: &str) -> String {
+pub(crate) fn shell_word(text: &str) -> String {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./:=@%+,".contains(c);
     if !text.is_empty() && text.chars().all(is_plain) {
         text.to_owned()

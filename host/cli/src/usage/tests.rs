@@ -2,7 +2,7 @@
 use super::*;
 
 /// What `minicloud LINE` prints instead of running a command, or `valid` if it would run one.
-pub fn message(line: &str) -> String {
+pub(super) fn message(line: &str) -> String {
     let words: Vec<OsString> = std::iter::once("minicloud")
         .chain(line.split_whitespace())
         .map(OsString::from)

@@ -276,7 +276,7 @@ const PLANNED_COMMANDS: &[&str] = &["ca", "unlock", "unlock-key"];
 
 /// Explains a flag that clap does not know. Returns `None` for a flag that Docker does not have
 /// either. `is_compose` is set for the flags of `compose` subcommands.
-pub fn flag(flag: &str, is_compose: bool) -> Option<String> {
+pub(super) fn flag(flag: &str, is_compose: bool) -> Option<String> {
     let name = flag.split('=').next().unwrap_or(flag);
     if is_compose && ["-t", "--timeout"].contains(&name) {
         return Some(format!("{name} is not supported: {COMPOSE_TIMEOUT}"));
@@ -295,7 +295,7 @@ pub fn flag(flag: &str, is_compose: bool) -> Option<String> {
 
 /// Explains a top-level command that clap does not know. Returns `None` for a command that Docker
 /// does not have either.
-pub fn command(name: &str) -> Option<String> {
+pub(super) fn command(name: &str) -> Option<String> {
     if let Some(replacement) = find(COMMANDS, name) {
         return Some(format!("unknown command 'minicloud {name}': {replacement}"));
     }
@@ -306,7 +306,7 @@ pub fn command(name: &str) -> Option<String> {
 
 /// Explains a subcommand that clap does not know. Returns `None` for one that Docker does not have
 /// either.
-pub fn subcommand(command: &str, name: &str) -> Option<String> {
+pub(super) fn subcommand(command: &str, name: &str) -> Option<String> {
     let replacement = if command == "compose" {
         find(COMPOSE_SUBCOMMANDS, name)
     } else {

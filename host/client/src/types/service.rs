@@ -5,8 +5,8 @@ use std::net::Ipv4Addr;
 use minicloud_core::automation::{Runs, Sizing};
 use minicloud_core::id::{Index, ServiceId};
 use minicloud_core::spec::{
-    Autoscale, EgressChange, EndpointMode, HttpRoute, Labels, Mount, PublishedPort, ServiceChange,
-    ServiceMode, ServiceSpec,
+    Autoscale, EndpointMode, HttpRoute, Labels, Mount, PublishedPort, ServiceChange, ServiceMode,
+    ServiceSpec,
 };
 use minicloud_core::state::UpdateProgress;
 use minicloud_core::time::Timestamp;

@@ -6,14 +6,14 @@ use minicloud_keys::Obstacle;
 use crate::place::Place;
 
 #[derive(Default)]
-pub struct Refused {
+pub(crate) struct Refused {
     /// The keys above the value that is being read.
     pub(super) path: RefCell<Vec<String>>,
     keys: RefCell<Vec<RefusedKey>>,
 }
 
 #[derive(Clone, Debug)]
-pub struct RefusedKey {
+pub(crate) struct RefusedKey {
     /// The first two keys above it, such as `services` and `web`.
     pub owner: Vec<String>,
     pub at: Place,
@@ -29,7 +29,7 @@ impl Refused {
         });
     }
 
-    pub fn into_keys(self) -> Vec<RefusedKey> {
+    pub(crate) fn into_keys(self) -> Vec<RefusedKey> {
         self.keys.into_inner()
     }
 }

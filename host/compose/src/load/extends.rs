@@ -11,7 +11,7 @@ use crate::place::{Error, Place, Result};
 use crate::suggest::hint;
 use crate::tree::{Entry, Map, Node};
 
-pub const KEYS: [&str; 2] = ["service", "file"];
+pub(crate) const KEYS: [&str; 2] = ["service", "file"];
 
 /// A service that is being extended: its file and its name.
 type Step = (PathBuf, String);

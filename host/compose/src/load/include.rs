@@ -11,7 +11,7 @@ use crate::place::{Error, Result};
 use crate::suggest::hint;
 use crate::tree::{Kind, Node};
 
-pub const KEYS: [&str; 3] = ["path", "project_directory", "env_file"];
+pub(crate) const KEYS: [&str; 3] = ["path", "project_directory", "env_file"];
 
 impl Loader<'_> {
     /// Replaces `include` in the file `root` with the content of the files that it names.

@@ -7,23 +7,23 @@ use std::mem::take;
 use super::page::root;
 
 /// The structs and enums by name.
-pub type Model = BTreeMap<String, Definition>;
+pub(super) type Model = BTreeMap<String, Definition>;
 
 #[derive(Default)]
-pub struct Definition {
+pub(super) struct Definition {
     pub doc: String,
     pub is_enum: bool,
     /// The fields or variants, by their name in a compose file.
     pub members: BTreeMap<String, Member>,
 }
 
-pub struct Member {
+pub(super) struct Member {
     pub doc: String,
     /// The type of a field, as the source writes it.
     pub kind: String,
 }
 
-pub fn model() -> Model {
+pub(super) fn model() -> Model {
     let folder = root().join("host/compose/src/model");
     let mut files = vec![folder.with_extension("rs")];
     for entry in std::fs::read_dir(folder).unwrap() {
@@ -39,7 +39,7 @@ pub fn model() -> Model {
 }
 
 /// Adds the types in `source` to the model. A type that the model has already is extended.
-pub fn read(source: &str, model: &mut Model) {
+pub(super) fn read(source: &str, model: &mut Model) {
     let mut doc = String::new();
     let (mut rename, mut rename_all) = (None, None);
     // The type whose members follow, and its `rename_all`.

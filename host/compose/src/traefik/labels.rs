@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use minicloud_core::spec::Labels;
 
 /// The options of one router, service or middleware. Their keys are in lower case.
-pub type Options = BTreeMap<String, String>;
+pub(super) type Options = BTreeMap<String, String>;
 /// Objects by their name, in lower case.
-pub type Objects = BTreeMap<String, Options>;
+pub(super) type Objects = BTreeMap<String, Options>;
 
 /// Returns the objects of a kind, such as `http.routers`.
-pub fn objects<'a>(
+pub(super) fn objects<'a>(
     labels: impl IntoIterator<Item = (&'a String, &'a String)>,
     kind: &str,
 ) -> Objects {
@@ -28,7 +28,7 @@ pub fn objects<'a>(
 }
 
 /// Returns the items of an option, which is written as `key=a,b` or as `key[0]=a`.
-pub fn items(options: &Options, key: &str) -> impl Iterator<Item = String> {
+pub(super) fn items(options: &Options, key: &str) -> impl Iterator<Item = String> {
     let lists = options
         .iter()
         .filter(move |(option, _)| option.split('[').next() == Some(key));
@@ -37,12 +37,12 @@ pub fn items(options: &Options, key: &str) -> impl Iterator<Item = String> {
 }
 
 /// The same for the names of objects.
-pub fn names(options: &Options, key: &str) -> Vec<String> {
+pub(super) fn names(options: &Options, key: &str) -> Vec<String> {
     items(options, key).map(|name| local_name(&name)).collect()
 }
 
 /// Returns `None` without the label `traefik.enable`.
-pub fn is_enabled(labels: &Labels) -> Option<bool> {
+pub(super) fn is_enabled(labels: &Labels) -> Option<bool> {
     let found = labels
         .iter()
         .find(|(key, _)| key.eq_ignore_ascii_case("traefik.enable"));
@@ -51,7 +51,7 @@ pub fn is_enabled(labels: &Labels) -> Option<bool> {
 
 /// The key of a label in `traefik.keys`. Returns `None` for the label of another tool, and for a middleware, which
 /// matters only to the routers that use it.
-pub fn key_of(label: &str) -> Option<String> {
+pub(super) fn key_of(label: &str) -> Option<String> {
     let label = label.to_lowercase();
     let rest = label.strip_prefix("traefik.")?;
     let key = match Vec::from_iter(rest.splitn(4, '.'))[..] {
@@ -63,11 +63,11 @@ pub fn key_of(label: &str) -> Option<String> {
     key.split('[').next().map(str::to_owned)
 }
 
-pub fn is_true(value: &str) -> bool {
+pub(super) fn is_true(value: &str) -> bool {
     matches!(value.to_lowercase().as_str(), "true" | "t" | "1")
 }
 
-pub fn is_false(value: &str) -> bool {
+pub(super) fn is_false(value: &str) -> bool {
     matches!(value.to_lowercase().as_str(), "false" | "f" | "0")
 }
 

@@ -30,7 +30,7 @@ const IGNORABLE: &[&str] = &[
 
 /// The middlewares of one router.
 #[derive(Default)]
-pub struct Middlewares {
+pub(super) struct Middlewares {
     /// Why the router must not work without them.
     pub restriction: Option<String>,
     /// The keys of those that do not decide who can reach which path, as `traefik.keys` has them.
@@ -44,7 +44,7 @@ pub struct Middlewares {
 }
 
 impl Middlewares {
-    pub fn of(router: &Options, defined: &Objects) -> Middlewares {
+    pub(super) fn of(router: &Options, defined: &Objects) -> Middlewares {
         let mut found = Middlewares::default();
         let mut waiting = names(router, "middlewares");
         let mut seen = BTreeSet::new();
@@ -82,7 +82,7 @@ impl Middlewares {
         found
     }
 
-    pub fn obstacles(&self) -> Vec<Obstacle> {
+    pub(super) fn obstacles(&self) -> Vec<Obstacle> {
         let mut obstacles =
             Vec::from_iter(self.others.iter().filter_map(|key| KEYS.check(key).err()));
         if self.strips_otherwise {
@@ -95,7 +95,7 @@ impl Middlewares {
 
     /// Lets the routes compress. They also strip their paths, if that does the same for all requests as the only
     /// `stripprefix`.
-    pub fn apply(&mut self, routes: &mut [HttpRoute]) {
+    pub(super) fn apply(&mut self, routes: &mut [HttpRoute]) {
         for route in routes.iter_mut() {
             route.rules.compress = self.others.contains("middlewares.compress");
         }

@@ -13,7 +13,7 @@ use super::sticky::Sticky;
 const HTTP_ENTRY_POINTS: &[&str] = &["web", "http"];
 const HTTPS_ENTRY_POINTS: &[&str] = &["websecure", "web-secure", "web-secured", "https"];
 
-pub struct Router {
+pub(super) struct Router {
     pub name: String,
     /// The error says why the router gives no route.
     pub routes: Result<Vec<HttpRoute>, String>,
@@ -28,14 +28,19 @@ pub struct Router {
 
 /// Among the routers that match a request by HTTPS, the one with the highest rank gets it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Rank {
+pub(super) struct Rank {
     serves_https: bool,
     priority: i64,
 }
 
 impl Router {
     /// `services` are the Traefik services in the labels of the same compose service.
-    pub fn new(name: String, options: &Options, services: &Objects, defined: &Objects) -> Router {
+    pub(super) fn new(
+        name: String,
+        options: &Options,
+        services: &Objects,
+        defined: &Objects,
+    ) -> Router {
         let rule = Rule::parse(options.get("rule").map_or("", String::as_str));
         let mut middlewares = Middlewares::of(options, defined);
         let restriction = restriction(options, &middlewares);
@@ -61,16 +66,16 @@ impl Router {
         }
     }
 
-    pub fn count_scopes(&self) -> usize {
+    pub(super) fn count_scopes(&self) -> usize {
         self.scopes.len()
     }
 
-    pub fn only_redirects(&self) -> bool {
+    pub(super) fn only_redirects(&self) -> bool {
         self.middlewares.redirects && !self.rank.serves_https && !self.is_restricted
     }
 
     /// Whether a route of `other` would accept requests that Traefik may refuse because of this router.
-    pub fn is_bypassed_by(&self, other: &Router, route: &HttpRoute) -> bool {
+    pub(super) fn is_bypassed_by(&self, other: &Router, route: &HttpRoute) -> bool {
         let takes_precedence = if self.is_restricted {
             self.rank >= other.rank
                 || other.serves_http && self.rank.priority >= other.rank.priority
@@ -82,7 +87,7 @@ impl Router {
     }
 
     /// Whether a route of `other` would get the requests of this router, because it has no route itself.
-    pub fn falls_through_to(&self, other: &Router, route: &HttpRoute) -> bool {
+    pub(super) fn falls_through_to(&self, other: &Router, route: &HttpRoute) -> bool {
         self.routes.is_err() && self.rank > other.rank && self.overlaps(route)
     }
 

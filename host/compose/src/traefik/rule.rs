@@ -13,7 +13,7 @@ const BYTES_MAX: usize = 16 << 10;
 const INVALID: &str = "its rule is invalid";
 const TOO_COMPLEX: &str = "its rule is too complex";
 
-pub struct Rule {
+pub(super) struct Rule {
     /// Every request that matches the rule is in one of these scopes.
     pub scopes: Vec<Scope>,
     /// Why the scopes contain other requests too.
@@ -28,7 +28,7 @@ struct Parser<'a> {
 type Parsed<T> = Result<T, &'static str>;
 
 impl Rule {
-    pub fn parse(text: &str) -> Rule {
+    pub(super) fn parse(text: &str) -> Rule {
         let mut parser = Parser {
             rest: text,
             problem: None,

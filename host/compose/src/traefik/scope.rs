@@ -2,7 +2,7 @@
 use minicloud_core::spec::HttpRoute;
 
 #[derive(Clone)]
-pub struct Scope {
+pub(super) struct Scope {
     /// `None` for all hosts.
     host: Option<String>,
     /// Unlike the path of a route, it can end within a segment.
@@ -10,19 +10,19 @@ pub struct Scope {
 }
 
 impl Scope {
-    pub const ALL: Scope = Scope {
+    pub(super) const ALL: Scope = Scope {
         host: None,
         prefix: String::new(),
     };
 
-    pub fn of_host(host: &str) -> Scope {
+    pub(super) fn of_host(host: &str) -> Scope {
         Scope {
             host: Some(host.trim_end_matches('.').to_ascii_lowercase()),
             prefix: String::new(),
         }
     }
 
-    pub fn of_prefix(prefix: &str) -> Scope {
+    pub(super) fn of_prefix(prefix: &str) -> Scope {
         Scope {
             host: None,
             prefix: prefix.to_owned(),
@@ -30,13 +30,13 @@ impl Scope {
     }
 
     /// Whether some requests of the route are in this scope.
-    pub fn overlaps(&self, route: &HttpRoute) -> bool {
+    pub(super) fn overlaps(&self, route: &HttpRoute) -> bool {
         self.host.as_ref().is_none_or(|host| *host == route.host)
             && (self.prefix.starts_with(&route.path) || route.path.starts_with(&self.prefix))
     }
 
     /// Returns the requests that are in both scopes, if there are any.
-    pub fn intersection(&self, other: &Scope) -> Option<Scope> {
+    pub(super) fn intersection(&self, other: &Scope) -> Option<Scope> {
         if self.host.is_some() && other.host.is_some() && self.host != other.host {
             return None;
         }
@@ -51,7 +51,7 @@ impl Scope {
     }
 
     /// The error says why no route has this scope.
-    pub fn route(&self) -> Result<HttpRoute, String> {
+    pub(super) fn route(&self) -> Result<HttpRoute, String> {
         let host = self.host.as_ref().ok_or("its rule matches every host")?;
         let name = format!("{host}{}", self.prefix);
 

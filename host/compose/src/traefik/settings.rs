@@ -13,7 +13,7 @@ const FOLDERS: [&str; 2] = ["/etc/traefik", "/"];
 const FILES: [&str; 3] = ["traefik.toml", "traefik.yaml", "traefik.yml"];
 
 #[derive(Clone, Debug, Default)]
-pub struct Settings {
+pub(crate) struct Settings {
     /// `exposedByDefault=false`
     pub needs_enable: bool,
     /// The service of a Traefik that may put middlewares or TLS options on an entry point.
@@ -22,7 +22,12 @@ pub struct Settings {
 
 impl Settings {
     /// Reads the services of one document. The safer of two settings stays.
-    pub fn note(&mut self, document: &Node, files: &dyn Files, budget: &Budget) -> Result<()> {
+    pub(crate) fn note(
+        &mut self,
+        document: &Node,
+        files: &dyn Files,
+        budget: &Budget,
+    ) -> Result<()> {
         let services = document.get("services").and_then(Node::as_map);
         for entry in services.into_iter().flat_map(|all| &all.entries) {
             let service = &entry.value;

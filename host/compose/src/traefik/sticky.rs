@@ -6,7 +6,7 @@ use super::labels::{Options, is_false, is_true};
 const PREFIX: &str = "loadbalancer.sticky";
 
 #[derive(Default)]
-pub struct Sticky<'a> {
+pub(super) struct Sticky<'a> {
     pub cookie: Option<StickyCookie>,
     /// The options that are obstacles, and the reasons.
     pub ignored: Vec<(&'a str, &'static str)>,
@@ -14,7 +14,7 @@ pub struct Sticky<'a> {
 
 impl Sticky<'_> {
     /// As in Traefik, each setting of the cookie turns it on.
-    pub fn of(service: &Options) -> Sticky<'_> {
+    pub(super) fn of(service: &Options) -> Sticky<'_> {
         let mut sticky = Sticky::default();
         for (option, value) in service {
             let Some(rest) = option.strip_prefix(PREFIX) else {

@@ -4,7 +4,7 @@ use minicloud_core::spec::{
     EndpointMode, Labels, PublishMode, PublishedPort, Resources, RestartPolicy,
 };
 
-pub fn project(project: &Project) -> String {
+pub(crate) fn project(project: &Project) -> String {
     let mut lines = vec![format!(
         "project {} in {}",
         project.name,

@@ -11,7 +11,7 @@ use minicloud_core::task::Health;
 use crate::trial::Trial;
 
 /// Makes all nodes ready and active, and lets time pass until nothing changes any more.
-pub fn heal(trial: &mut Trial) {
+pub(crate) fn heal(trial: &mut Trial) {
     let nodes: Vec<NodeId> = trial.world.state.nodes.keys().copied().collect();
     for node in nodes {
         let status = Command::SetNodeStatus {
@@ -54,7 +54,7 @@ fn recover_tasks(trial: &mut Trial) {
 }
 
 /// Panics if a service does not have its desired number of tasks.
-pub fn check(state: &ClusterState) {
+pub(crate) fn check(state: &ClusterState) {
     for service in state.services.values() {
         assert!(
             !service.removing,

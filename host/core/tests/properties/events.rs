@@ -15,7 +15,7 @@ use crate::shape::{Shape, shape};
 /// An event in a cluster. A `u8` selects an existing object, or one of a few names for a new one,
 /// so most commands are valid.
 #[derive(Clone, Debug)]
-pub enum Event {
+pub(crate) enum Event {
     AddNode(Role),
     NodeStatus(u8, NodeStatus),
     UpdateNode(u8, NodeChange),
@@ -83,7 +83,7 @@ fn node_change() -> impl Strategy<Value = NodeChange> {
     })
 }
 
-pub fn event() -> impl Strategy<Value = Event> {
+pub(crate) fn event() -> impl Strategy<Value = Event> {
     let role = select(vec![Role::Manager, Role::Worker]);
     let status = select(vec![
         NodeStatus::Ready,

@@ -10,7 +10,7 @@ use crate::trial::pick;
 
 /// The properties of a service that matter to the planner.
 #[derive(Clone, Debug)]
-pub struct Shape {
+pub(crate) struct Shape {
     /// The number of replicas, or `None` for a global service.
     replicas: Option<u32>,
     /// The maximum number of concurrent tasks of a job, or `None` for a service that is not a job.
@@ -37,7 +37,7 @@ pub struct Shape {
 
 impl Shape {
     /// Returns a spec with these properties. It refers to networks and files of `state`.
-    pub fn spec(&self, name: String, state: &ClusterState) -> ServiceSpec {
+    pub(crate) fn spec(&self, name: String, state: &ClusterState) -> ServiceSpec {
         let mode = self.mode();
         let mut update = UpdateConfig::default();
         let mut rollback = UpdateConfig::default();
@@ -146,7 +146,7 @@ impl Shape {
     }
 }
 
-pub fn shape() -> impl Strategy<Value = Box<Shape>> {
+pub(crate) fn shape() -> impl Strategy<Value = Box<Shape>> {
     let images = select(vec!["v1", "v1", "v2", "crash", "once", "missing"]);
     let ports = select(vec![
         (0, PublishMode::Ingress),

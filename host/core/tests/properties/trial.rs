@@ -14,7 +14,7 @@ use minicloud_core::task::{TaskState, TaskStatus};
 use crate::events::Event;
 use crate::world::World;
 
-pub struct Trial {
+pub(crate) struct Trial {
     pub world: World,
     /// A copy of the state that applies the same requests after they were encoded and decoded.
     replica: ClusterState,
@@ -25,7 +25,7 @@ pub struct Trial {
 }
 
 impl Trial {
-    pub fn new(nodes: usize) -> Self {
+    pub(crate) fn new(nodes: usize) -> Self {
         let description = NodeDescription {
             memory_bytes: 1 << 30,
             cpu_millis: 1000,
@@ -48,7 +48,7 @@ impl Trial {
         }
     }
 
-    pub fn run(&mut self, event: Event) {
+    pub(crate) fn run(&mut self, event: Event) {
         match event {
             Event::Advance(ms) => self.world.advance(Duration::from_millis(u64::from(ms))),
             Event::Plan => self.plan(),
@@ -118,7 +118,7 @@ impl Trial {
         assert_eq!(before, self.world.state);
     }
 
-    pub fn apply(&mut self, command: Command) -> Outcome {
+    pub(crate) fn apply(&mut self, command: Command) -> Outcome {
         let request = Request {
             at: self.world.now,
             key: None,
@@ -328,7 +328,7 @@ fn encode_and_decode(request: &Request) -> Request {
 }
 
 /// Returns one of the items, or `None` if there are none.
-pub fn pick<T>(items: impl Iterator<Item = T>, number: u8) -> Option<T> {
+pub(crate) fn pick<T>(items: impl Iterator<Item = T>, number: u8) -> Option<T> {
     let mut items: Vec<T> = items.collect();
     if items.is_empty() {
         return None;

@@ -11,7 +11,10 @@ use super::{Answer, without_output};
 use crate::world::World;
 
 /// Applies the options of a service that concern automation. In a schedule, `_` stands for a space.
-pub fn apply_options(spec: &mut ServiceSpec, arguments: &Arguments) -> Result<(), Rejection> {
+pub(super) fn apply_options(
+    spec: &mut ServiceSpec,
+    arguments: &Arguments,
+) -> Result<(), Rejection> {
     let text = |key| arguments.option(key).map(str::to_owned);
     let mut automation = AutomationChange::default();
     (automation.autoscale, automation.timezone) = (text("autoscale"), text("timezone"));
@@ -30,7 +33,7 @@ pub fn apply_options(spec: &mut ServiceSpec, arguments: &Arguments) -> Result<()
 }
 
 /// `run-job report`, `pause report`, `resize web 5`, `approve web`
-pub fn command(world: &mut World, name: &str, arguments: &Arguments) -> Answer {
+pub(super) fn command(world: &mut World, name: &str, arguments: &Arguments) -> Answer {
     let row = world.state.find_service(arguments.word(0))?;
     let (service, template_version) = (row.id, row.template_version);
 
@@ -68,7 +71,7 @@ pub fn command(world: &mut World, name: &str, arguments: &Arguments) -> Answer {
 }
 
 /// Lists the runs of a job. Times are seconds since 1970, and the world begins at 1000.
-pub fn runs(world: &World, arguments: &Arguments) -> Answer {
+pub(super) fn runs(world: &World, arguments: &Arguments) -> Answer {
     let (runs, second) = (
         &world.state.find_service(arguments.word(0))?.runs,
         |time: Timestamp| time.0 / 1_000,
@@ -100,7 +103,7 @@ pub fn runs(world: &World, arguments: &Arguments) -> Answer {
 }
 
 /// `rebalance`, or `rebalance auto`
-pub fn rebalance(world: &mut World, arguments: &Arguments) -> Answer {
+pub(super) fn rebalance(world: &mut World, arguments: &Arguments) -> Answer {
     if arguments.has("auto") {
         let command = AutomationCommand::Rebalance {
             is_automatic: Some(true),

@@ -9,7 +9,7 @@ use super::{Answer, without_output};
 use crate::world::World;
 
 /// `seal-key 2 replaces=1`: sets the key that encrypts secrets. Numbers stand for keys.
-pub fn set_seal_key(world: &mut World, arguments: &Arguments) -> Answer {
+pub(super) fn set_seal_key(world: &mut World, arguments: &Arguments) -> Answer {
     let fingerprint = [arguments.word(0).parse().expect("a number"); 32];
     let replaces = arguments.number("replaces").map(|key| [key as u8; 32]);
     without_output(world.apply(Command::SetSealKey {
@@ -19,7 +19,7 @@ pub fn set_seal_key(world: &mut World, arguments: &Arguments) -> Answer {
 }
 
 /// `create-secret password key=1 bytes=100`
-pub fn create(world: &mut World, kind: FileKind, arguments: &Arguments) -> Answer {
+pub(super) fn create(world: &mut World, kind: FileKind, arguments: &Arguments) -> Answer {
     let size_bytes = arguments.number("bytes").unwrap_or(3);
     let spec = FileSpec {
         kind,
@@ -34,19 +34,19 @@ pub fn create(world: &mut World, kind: FileKind, arguments: &Arguments) -> Answe
 }
 
 /// `label-config settings label=stage:two`
-pub fn set_labels(world: &mut World, kind: FileKind, arguments: &Arguments) -> Answer {
+pub(super) fn set_labels(world: &mut World, kind: FileKind, arguments: &Arguments) -> Answer {
     let id = world.state.find_file(kind, arguments.word(0))?.id;
     let labels = pairs(arguments.all("label"));
     without_output(world.apply(Command::LabelFile { id, labels }))
 }
 
-pub fn remove(world: &mut World, kind: FileKind, arguments: &Arguments) -> Answer {
+pub(super) fn remove(world: &mut World, kind: FileKind, arguments: &Arguments) -> Answer {
     let id = world.state.find_file(kind, arguments.word(0))?.id;
     without_output(world.apply(Command::RemoveFile { id }))
 }
 
 /// Removes a file that is in use, which no command of the cluster can do.
-pub fn lose(world: &mut World, kind: FileKind, arguments: &Arguments) -> Answer {
+pub(super) fn lose(world: &mut World, kind: FileKind, arguments: &Arguments) -> Answer {
     let id = world.state.find_file(kind, arguments.word(0))?.id;
     world.state.remove_row(RowKey::File(id));
     Ok(String::new())

@@ -22,7 +22,7 @@ use arguments::{Arguments, duration};
 type Answer = Result<String, Rejection>;
 
 /// Runs one line and returns its output.
-pub fn run(world: &mut World, line: &str) -> String {
+pub(crate) fn run(world: &mut World, line: &str) -> String {
     let words: Vec<&str> = line.split_whitespace().collect();
     let [command, rest @ ..] = words.as_slice() else {
         return String::new();

@@ -8,7 +8,7 @@ use super::arguments::Arguments;
 use super::{Answer, without_output};
 use crate::world::World;
 
-pub fn create(world: &mut World, arguments: &Arguments) -> Answer {
+pub(super) fn create(world: &mut World, arguments: &Arguments) -> Answer {
     let subnet = arguments.option("subnet");
     let spec = NetworkSpec {
         name: arguments.word(0).to_owned(),
@@ -21,13 +21,13 @@ pub fn create(world: &mut World, arguments: &Arguments) -> Answer {
     without_output(world.apply(Command::CreateNetwork { id, spec }))
 }
 
-pub fn remove(world: &mut World, arguments: &Arguments) -> Answer {
+pub(super) fn remove(world: &mut World, arguments: &Arguments) -> Answer {
     let id = world.state.find_network(arguments.word(0))?.id;
     without_output(world.apply(Command::RemoveNetwork { id }))
 }
 
 /// `resolve rng on=front`: resolves a name for a task on these networks.
-pub fn resolve(world: &World, arguments: &Arguments) -> Answer {
+pub(super) fn resolve(world: &World, arguments: &Arguments) -> Answer {
     let mut networks = Vec::new();
     for name in arguments.all("on") {
         networks.push(world.state.find_network(name)?.id);

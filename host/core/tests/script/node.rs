@@ -9,7 +9,7 @@ use super::arguments::{Arguments, pairs};
 use super::{Answer, without_output};
 use crate::world::World;
 
-pub fn create_cluster(world: &mut World, arguments: &Arguments) -> Answer {
+pub(super) fn create_cluster(world: &mut World, arguments: &Arguments) -> Answer {
     let pool = arguments.option("pool").unwrap_or("10.0.0.0/8");
     if arguments.option("version") == Some("0.2") {
         let egress_network = Some(NetworkId(world.id()));
@@ -19,7 +19,7 @@ pub fn create_cluster(world: &mut World, arguments: &Arguments) -> Answer {
 }
 
 /// `update-cluster egress=none`
-pub fn update_cluster(world: &mut World, arguments: &Arguments) -> Answer {
+pub(super) fn update_cluster(world: &mut World, arguments: &Arguments) -> Answer {
     let rules = arguments
         .all("egress")
         .map(|rule| rule.parse().expect("a rule"));
@@ -30,7 +30,7 @@ pub fn update_cluster(world: &mut World, arguments: &Arguments) -> Answer {
 }
 
 /// `add-nodes 3`. The first use also creates the cluster.
-pub fn add(world: &mut World, arguments: &Arguments) -> Answer {
+pub(super) fn add(world: &mut World, arguments: &Arguments) -> Answer {
     let count: usize = arguments.word(0).parse().expect("a number of nodes");
     let role = arguments.has("managers").then_some(Role::Manager);
     let description = NodeDescription {
@@ -54,7 +54,7 @@ pub fn add(world: &mut World, arguments: &Arguments) -> Answer {
 }
 
 /// `node n2 status=down hostname=web disk=hanging availability=drain role=manager label=disk:ssd label-rm=disk`
-pub fn update(world: &mut World, arguments: &Arguments) -> Answer {
+pub(super) fn update(world: &mut World, arguments: &Arguments) -> Answer {
     let node = world.state.find_node(arguments.word(0))?.id;
     if let Some(text) = arguments.option("status") {
         world.set_status(node, status(text))?;
@@ -117,14 +117,14 @@ fn role(text: &str) -> Role {
     }
 }
 
-pub fn remove(world: &mut World, arguments: &Arguments) -> Answer {
+pub(super) fn remove(world: &mut World, arguments: &Arguments) -> Answer {
     let node = world.state.find_node(arguments.word(0))?.id;
     let force = arguments.has("force");
     without_output(world.apply(Command::RemoveNode { node, force }))
 }
 
 /// Shows the number of running tasks on each node.
-pub fn spread(world: &World) -> String {
+pub(super) fn spread(world: &World) -> String {
     let mut counts = Vec::new();
     for node in world.state.nodes.keys() {
         let tasks = world.state.tasks_of_node(*node);

@@ -10,7 +10,7 @@ use minicloud_core::time::Timestamp;
 use crate::world::World;
 
 /// Shows a plan with one line for each kind of change, in the order of the changes.
-pub fn plan(world: &World, plan: &Plan) -> String {
+pub(super) fn plan(world: &World, plan: &Plan) -> String {
     let mut kinds: Vec<(&str, Vec<String>)> = Vec::new();
     for change in &plan.changes {
         let Some((kind, text)) = self::change(world, change) else {
@@ -115,7 +115,7 @@ fn service_name(world: &World, id: ServiceId) -> String {
     }
 }
 
-pub fn task_name(world: &World, id: TaskId) -> String {
+pub(super) fn task_name(world: &World, id: TaskId) -> String {
     match world.names.get(&id) {
         Some(name) => name.clone(),
         None => id.to_string(),
@@ -128,7 +128,7 @@ fn time_until(now: Timestamp, at: Timestamp) -> String {
 
 /// Lists the tasks of one service or of all: name, image, node, desired state, observed state and
 /// message.
-pub fn tasks(world: &World, service: Option<ServiceId>) -> String {
+pub(super) fn tasks(world: &World, service: Option<ServiceId>) -> String {
     let mut tasks: Vec<&Task> = world.state.tasks.values().map(|task| &**task).collect();
     tasks.retain(|task| service.is_none_or(|service| service == task.service));
     tasks.sort_by_key(|task| {
@@ -175,7 +175,7 @@ fn or_dash(value: Option<impl ToString>) -> String {
 }
 
 /// Lists events, one per line.
-pub fn events(events: &[Event]) -> String {
+pub(super) fn events(events: &[Event]) -> String {
     let mut lines = Vec::new();
     for event in events {
         let mut line = format!("{} {} {}", event.subject, event.action, event.name);
@@ -193,7 +193,7 @@ pub fn events(events: &[Event]) -> String {
 }
 
 /// Lists the hostname, the environment variables and the mounts of the live tasks of a service.
-pub fn texts(world: &World, service: &str) -> Result<String, Rejection> {
+pub(super) fn texts(world: &World, service: &str) -> Result<String, Rejection> {
     let service = world.state.find_service(service)?.id;
     let mut lines = Vec::new();
     for task in world.state.tasks_of_service(service) {
@@ -220,7 +220,7 @@ pub fn texts(world: &World, service: &str) -> Result<String, Rejection> {
 }
 
 /// Lists the volumes with their nodes.
-pub fn volumes(world: &World) -> String {
+pub(super) fn volumes(world: &World) -> String {
     let mut lines = Vec::new();
     for volume in world.state.volumes.values() {
         lines.push(format!("{} {}", volume.spec.name, or_dash(volume.node)));
@@ -230,7 +230,7 @@ pub fn volumes(world: &World) -> String {
 }
 
 /// Lists the secrets and configs with their labels and the services that use them.
-pub fn files(world: &World) -> String {
+pub(super) fn files(world: &World) -> String {
     let mut lines = Vec::new();
     for file in world.state.files.values() {
         let mut line = format!("{} {}", file.spec.kind, file.spec.name);
@@ -251,7 +251,7 @@ pub fn files(world: &World) -> String {
 }
 
 /// Lists the addresses of the live tasks by network.
-pub fn addresses(world: &World) -> String {
+pub(super) fn addresses(world: &World) -> String {
     let mut lines = Vec::new();
     for task in world.state.tasks.values().filter(|task| task.is_live()) {
         let mut addresses = Vec::new();

@@ -13,7 +13,7 @@ use crate::world::World;
 const REQUESTS: u32 = 10_000;
 
 /// `route-ports http=8080 https=8443`
-pub fn set_ports(world: &mut World, arguments: &Arguments) -> Answer {
+pub(super) fn set_ports(world: &mut World, arguments: &Arguments) -> Answer {
     let port = |key| arguments.number(key).map(|port| port as u16);
     without_output(world.apply(Command::UpdateHttps(HttpsChange {
         http_port: port("http"),
@@ -23,7 +23,7 @@ pub fn set_ports(world: &mut World, arguments: &Arguments) -> Answer {
 }
 
 /// `route shop.test/api`: shows where many requests for this URL go.
-pub fn show(world: &World, arguments: &Arguments) -> String {
+pub(super) fn show(world: &World, arguments: &Arguments) -> String {
     let url = arguments.word(0);
     let (host, path) = url.split_at(url.find('/').expect("a path"));
     let table = HttpTable::new(&view::routes(&world.state));

@@ -13,7 +13,7 @@ use super::{Answer, spec, without_output};
 use crate::world::World;
 
 /// `create-service web replicas=3 image=v1`: `spec` lists all options.
-pub fn create(world: &mut World, arguments: &Arguments) -> Answer {
+pub(super) fn create(world: &mut World, arguments: &Arguments) -> Answer {
     let image = Image {
         name: "v1".to_owned(),
         digest: Digest([7; 32]),
@@ -41,7 +41,7 @@ pub fn create(world: &mut World, arguments: &Arguments) -> Answer {
     }))
 }
 
-pub fn update(world: &mut World, arguments: &Arguments) -> Answer {
+pub(super) fn update(world: &mut World, arguments: &Arguments) -> Answer {
     let service = world.state.find_service(arguments.word(0))?.clone();
     let mut spec = ServiceSpec::clone(&service.spec);
     spec::apply_options(world, &mut spec, arguments)?;
@@ -53,7 +53,7 @@ pub fn update(world: &mut World, arguments: &Arguments) -> Answer {
     }))
 }
 
-pub fn rollback(world: &mut World, arguments: &Arguments) -> Answer {
+pub(super) fn rollback(world: &mut World, arguments: &Arguments) -> Answer {
     let service = world.state.find_service(arguments.word(0))?;
     let (id, version) = (service.id, version(service, arguments));
     without_output(world.apply(Command::RollbackService { id, version }))
@@ -68,7 +68,7 @@ fn version(service: &Service, arguments: &Arguments) -> Index {
 }
 
 /// `scale web=3 api=2`
-pub fn scale(world: &mut World, arguments: &Arguments) -> Answer {
+pub(super) fn scale(world: &mut World, arguments: &Arguments) -> Answer {
     let mut replicas = BTreeMap::new();
     for (service, count) in &arguments.options {
         let id = world.state.find_service(service)?.id;
@@ -77,18 +77,18 @@ pub fn scale(world: &mut World, arguments: &Arguments) -> Answer {
     without_output(world.apply(Command::ScaleServices { replicas }))
 }
 
-pub fn remove(world: &mut World, arguments: &Arguments) -> Answer {
+pub(super) fn remove(world: &mut World, arguments: &Arguments) -> Answer {
     let id = world.state.find_service(arguments.word(0))?.id;
     without_output(world.apply(Command::RemoveService { id }))
 }
 
-pub fn find(world: &World, arguments: &Arguments) -> Answer {
+pub(super) fn find(world: &World, arguments: &Arguments) -> Answer {
     let service = world.state.find_service(arguments.word(0))?;
     Ok(service.spec.name.clone())
 }
 
 /// Shows the mode, the virtual IPs, the published ports and the state of the last update.
-pub fn show(world: &World, arguments: &Arguments) -> Answer {
+pub(super) fn show(world: &World, arguments: &Arguments) -> Answer {
     let service = world.state.find_service(arguments.word(0))?;
     let mut text = format!("{} {:?}", service.spec.name, service.spec.mode).to_lowercase();
     for (id, vip) in &service.vips {

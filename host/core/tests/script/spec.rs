@@ -8,7 +8,7 @@ use super::arguments::{Arguments, duration_ms, pairs};
 use crate::world::World;
 
 /// Changes the spec according to the options. Everything else stays as it is.
-pub fn apply_options(
+pub(super) fn apply_options(
     world: &World,
     spec: &mut ServiceSpec,
     arguments: &Arguments,

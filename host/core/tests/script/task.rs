@@ -10,7 +10,7 @@ use super::{Answer, render, without_output};
 use crate::world::World;
 
 /// Lists the tasks of all services, or of one: `tasks web`.
-pub fn list(world: &World, arguments: &Arguments) -> Answer {
+pub(super) fn list(world: &World, arguments: &Arguments) -> Answer {
     let service = match arguments.words.first() {
         Some(name) => Some(world.state.find_service(name)?.id),
         None => None,
@@ -18,13 +18,13 @@ pub fn list(world: &World, arguments: &Arguments) -> Answer {
     Ok(render::tasks(world, service))
 }
 
-pub fn find(world: &World, arguments: &Arguments) -> Answer {
+pub(super) fn find(world: &World, arguments: &Arguments) -> Answer {
     let task = world.state.find_task(arguments.word(0))?;
     Ok(render::task_name(world, task.id))
 }
 
 /// Lets the agents work, and shows the states that they reported.
-pub fn run_agents(world: &mut World) -> String {
+pub(super) fn run_agents(world: &mut World) -> String {
     let mut by_state: BTreeMap<TaskState, Vec<String>> = BTreeMap::new();
     for (task, status) in world.run_agents() {
         let name = render::task_name(world, task);
@@ -43,7 +43,7 @@ pub fn run_agents(world: &mut World) -> String {
 }
 
 /// `report worker.1 failed out of memory`: reports a state and a message for a task.
-pub fn report(world: &mut World, arguments: &Arguments) -> Answer {
+pub(super) fn report(world: &mut World, arguments: &Arguments) -> Answer {
     let id = named(world, arguments);
     let node = world.state.tasks[&id].node.expect("the task has a node");
     let (state, health) = match arguments.word(1) {
@@ -72,13 +72,13 @@ pub fn report(world: &mut World, arguments: &Arguments) -> Answer {
 }
 
 /// Stops the progress of a task: its agent does nothing and reports nothing.
-pub fn stick(world: &mut World, arguments: &Arguments) -> Answer {
+pub(super) fn stick(world: &mut World, arguments: &Arguments) -> Answer {
     let task = named(world, arguments);
     world.stuck.insert(task);
     Ok(String::new())
 }
 
-pub fn unstick(world: &mut World, arguments: &Arguments) -> Answer {
+pub(super) fn unstick(world: &mut World, arguments: &Arguments) -> Answer {
     let task = named(world, arguments);
     world.stuck.remove(&task);
     Ok(String::new())

@@ -9,7 +9,7 @@ use super::{Answer, without_output};
 use crate::world::World;
 
 /// `create-volume data node=n2`
-pub fn create(world: &mut World, arguments: &Arguments) -> Answer {
+pub(super) fn create(world: &mut World, arguments: &Arguments) -> Answer {
     let node = match arguments.option("node") {
         Some(node) => Some(world.state.find_node(node)?.id),
         None => None,
@@ -23,13 +23,13 @@ pub fn create(world: &mut World, arguments: &Arguments) -> Answer {
     without_output(world.apply(Command::CreateVolume { id, spec }))
 }
 
-pub fn remove(world: &mut World, arguments: &Arguments) -> Answer {
+pub(super) fn remove(world: &mut World, arguments: &Arguments) -> Answer {
     let id = world.state.find_volume(arguments.word(0))?.id;
     without_output(world.apply(Command::RemoveVolume { id }))
 }
 
 /// `update-volume data copies=3 min=2 spread=node.labels.zone`
-pub fn update(world: &mut World, arguments: &Arguments) -> Answer {
+pub(super) fn update(world: &mut World, arguments: &Arguments) -> Answer {
     let volume = world.state.find_volume(arguments.word(0))?.id;
     let change = CopiesChange {
         copies: arguments.number("copies").map(|number| number as u32),
@@ -43,7 +43,7 @@ pub fn update(world: &mut World, arguments: &Arguments) -> Answer {
 }
 
 /// `recover-volume data n2`
-pub fn recover(world: &mut World, arguments: &Arguments) -> Answer {
+pub(super) fn recover(world: &mut World, arguments: &Arguments) -> Answer {
     let volume = world.state.find_volume(arguments.word(0))?;
     let recover = CopiesCommand::Recover {
         volume: volume.id,
@@ -54,7 +54,7 @@ pub fn recover(world: &mut World, arguments: &Arguments) -> Answer {
 }
 
 /// `begin-fill data@monday n1 copies=2`
-pub fn begin_fill(world: &mut World, arguments: &Arguments) -> Answer {
+pub(super) fn begin_fill(world: &mut World, arguments: &Arguments) -> Answer {
     let mut fill = Fill::default();
     (fill.volume, fill.name) = (VolumeId(world.id()), arguments.word(0).to_owned());
     fill.node = world.state.find_node(arguments.word(1))?.id;
@@ -63,7 +63,7 @@ pub fn begin_fill(world: &mut World, arguments: &Arguments) -> Answer {
 }
 
 /// `finish-fill data@.restore replaces=data force=true`
-pub fn finish_fill(world: &mut World, arguments: &Arguments) -> Answer {
+pub(super) fn finish_fill(world: &mut World, arguments: &Arguments) -> Answer {
     let mut filled = Filled {
         volume: world.state.find_volume(arguments.word(0))?.id,
         ..Filled::default()
@@ -76,12 +76,12 @@ pub fn finish_fill(world: &mut World, arguments: &Arguments) -> Answer {
 }
 
 /// `resign data n1`: the node has restarted, and gives up the volume.
-pub fn resign(world: &mut World, arguments: &Arguments) -> Answer {
+pub(super) fn resign(world: &mut World, arguments: &Arguments) -> Answer {
     report(world, arguments, CopyStep::Resign)
 }
 
 /// `miss data n1 follower=n2`: the leader waits for this follower, or for none.
-pub fn miss(world: &mut World, arguments: &Arguments) -> Answer {
+pub(super) fn miss(world: &mut World, arguments: &Arguments) -> Answer {
     let follower = arguments
         .option("follower")
         .map(|name| world.state.find_node(name));
@@ -99,7 +99,7 @@ fn report(world: &mut World, arguments: &Arguments, step: CopyStep) -> Answer {
     without_output(world.apply(Command::ChangeCopies(report)))
 }
 
-pub fn run_copies(world: &mut World) -> String {
+pub(super) fn run_copies(world: &mut World) -> String {
     let proposals = world.run_copies();
     let lines: Vec<String> = proposals
         .iter()
@@ -109,7 +109,7 @@ pub fn run_copies(world: &mut World) -> String {
 }
 
 /// Describes a step, such as `data: promote n2`.
-pub fn step(world: &World, proposal: &Proposal) -> String {
+pub(super) fn step(world: &World, proposal: &Proposal) -> String {
     let step = match proposal.step {
         CopyStep::Admit(node) => format!("admit {node}"),
         CopyStep::Evict(node) => format!("evict {node}"),
@@ -129,7 +129,7 @@ pub fn step(world: &World, proposal: &Proposal) -> String {
     )
 }
 
-pub fn list_copies(world: &World) -> String {
+pub(super) fn list_copies(world: &World) -> String {
     let list = |nodes: Vec<NodeId>| Vec::from_iter(nodes.iter().map(NodeId::to_string)).join(",");
     let mut lines = Vec::new();
     for volume in world.state.volumes.values() {

@@ -8,7 +8,7 @@ use super::World;
 
 impl World {
     /// Lets each leading copy take one step, and lets the nodes delete discarded copies.
-    pub fn run_copies(&mut self) -> Vec<Proposal> {
+    pub(crate) fn run_copies(&mut self) -> Vec<Proposal> {
         self.begin_epochs();
 
         let mut taken = Vec::new();
@@ -34,7 +34,7 @@ impl World {
     }
 
     /// Returns whether a leader has begun. Scenarios do not show this step, which precedes every task of a new leader.
-    pub fn begin_epochs(&mut self) -> bool {
+    pub(crate) fn begin_epochs(&mut self) -> bool {
         let index = self.state.index;
         for volume in self.state.volumes.clone().values() {
             if let Some(set) = &volume.copy_set

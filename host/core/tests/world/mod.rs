@@ -20,9 +20,9 @@ use minicloud_core::time::{LeaderClock, Timestamp};
 use minicloud_core::version::ClusterVersion;
 use minicloud_core::view::{self, Views};
 
-pub const START: Timestamp = Timestamp(1_000_000);
+pub(crate) const START: Timestamp = Timestamp(1_000_000);
 
-pub struct World {
+pub(crate) struct World {
     pub state: ClusterState,
     pub now: Timestamp,
     pub leading_for: Duration,
@@ -42,7 +42,7 @@ pub struct World {
 }
 
 impl World {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         World {
             state: ClusterState::default(),
             now: START,
@@ -58,22 +58,22 @@ impl World {
         }
     }
 
-    pub fn id(&mut self) -> u64 {
+    pub(crate) fn id(&mut self) -> u64 {
         self.next_id += 1;
         self.next_id
     }
 
-    pub fn advance(&mut self, duration: Duration) {
+    pub(crate) fn advance(&mut self, duration: Duration) {
         self.now = self.now + duration;
         self.leading_for += duration;
     }
 
     /// Corrects a clock that was ahead.
-    pub fn set_clock_back(&mut self, duration: Duration) {
+    pub(crate) fn set_clock_back(&mut self, duration: Duration) {
         self.now = self.now - duration;
     }
 
-    pub fn apply(&mut self, command: Command) -> Outcome {
+    pub(crate) fn apply(&mut self, command: Command) -> Outcome {
         let index = Index(self.state.index.0 + 1);
         let request = Request {
             at: self.now,
@@ -111,19 +111,19 @@ impl World {
     }
 
     /// Returns the task with this name.
-    pub fn task(&self, name: &str) -> Option<TaskId> {
+    pub(crate) fn task(&self, name: &str) -> Option<TaskId> {
         let mut tasks = self.names.iter();
         tasks
             .find(|(_, known)| *known == name)
             .map(|(task, _)| *task)
     }
 
-    pub fn create_cluster(&mut self, address_pool: &str) -> Outcome {
+    pub(crate) fn create_cluster(&mut self, address_pool: &str) -> Outcome {
         self.create_cluster_of_version_0_2(address_pool, None)?;
         self.upgrade()
     }
 
-    pub fn create_cluster_of_version_0_2(
+    pub(crate) fn create_cluster_of_version_0_2(
         &mut self,
         address_pool: &str,
         egress_network: Option<NetworkId>,
@@ -141,7 +141,7 @@ impl World {
         self.apply(Command::CreateCluster(cluster))
     }
 
-    pub fn upgrade(&mut self) -> Outcome {
+    pub(crate) fn upgrade(&mut self) -> Outcome {
         self.apply(Command::RaiseClusterVersion {
             version: ClusterVersion::CURRENT,
         })
@@ -149,7 +149,7 @@ impl World {
 
     /// Adds nodes that are ready. Without a `role`, the first node is a manager and the others are
     /// workers.
-    pub fn add_nodes(
+    pub(crate) fn add_nodes(
         &mut self,
         count: usize,
         role: Option<Role>,
@@ -188,14 +188,14 @@ impl World {
         Ok(nodes)
     }
 
-    pub fn set_status(&mut self, node: NodeId, status: NodeStatus) -> Outcome {
+    pub(crate) fn set_status(&mut self, node: NodeId, status: NodeStatus) -> Outcome {
         self.apply(Command::SetNodeStatus {
             nodes: BTreeMap::from([(node, status)]),
         })
     }
 
     /// The clock of a leader that was elected at the start.
-    pub fn clock(&self) -> LeaderClock {
+    pub(crate) fn clock(&self) -> LeaderClock {
         LeaderClock {
             now: self.now,
             leading_for: self.leading_for,
@@ -204,7 +204,7 @@ impl World {
 
     /// Plans the next changes without applying them. Panics if a planner that visits only the
     /// changed services has another result than a full plan.
-    pub fn plan(&mut self) -> Plan {
+    pub(crate) fn plan(&mut self) -> Plan {
         let (clock, mut next_id, mut next_id_again) = (self.clock(), self.next_id, self.next_id);
         let full = plan(&self.state, clock, &mut || count(&mut next_id));
         let mut ids = || count(&mut next_id_again);
@@ -215,7 +215,7 @@ impl World {
     }
 
     /// Plans the next changes and applies them.
-    pub fn plan_and_apply(&mut self) -> Plan {
+    pub(crate) fn plan_and_apply(&mut self) -> Plan {
         let plan = self.plan();
         if plan.changes.is_empty() {
             return plan;
@@ -235,7 +235,7 @@ impl World {
 
     /// Lets the agents of all ready nodes move their tasks to the desired states. Returns the
     /// status reports.
-    pub fn run_agents(&mut self) -> Vec<(TaskId, TaskStatus)> {
+    pub(crate) fn run_agents(&mut self) -> Vec<(TaskId, TaskStatus)> {
         self.begin_epochs();
 
         let nodes = self.state.nodes.values();
@@ -302,7 +302,7 @@ impl World {
     }
 
     /// Plans and lets the agents work until nothing changes any more.
-    pub fn settle(&mut self) {
+    pub(crate) fn settle(&mut self) {
         const ROUNDS_MAX: usize = 200;
         for _ in 0..ROUNDS_MAX {
             let plan = self.plan_and_apply();
@@ -320,7 +320,7 @@ impl World {
     }
 
     /// Panics if the state violates an invariant, or if updated views differ from new ones.
-    pub fn check(&self) {
+    pub(crate) fn check(&self) {
         let violations = check::check(&self.state);
         assert!(violations.is_empty(), "violations: {violations:#?}");
 

@@ -18,7 +18,7 @@ use tracing::warn;
 
 use lasting::{Lasting, LastingFolders};
 
-pub struct ScratchFolders {
+pub(super) struct ScratchFolders {
     top: PathBuf,
     cleared: OnceCell<()>,
     /// A task can start again while its earlier folder is being removed.
@@ -31,7 +31,7 @@ pub struct ScratchFolders {
 }
 
 /// The folder need not exist. It is removed when this is dropped, unless it is a lasting one.
-pub struct Scratch {
+pub(super) struct Scratch {
     pub folder: PathBuf,
     task: TaskId,
     lists: [Kept; 2],
@@ -50,7 +50,7 @@ struct Kept(Arc<Mutex<HashMap<TaskId, Weak<Scratch>>>>);
 struct Removals(Arc<parking_lot::Mutex<VecDeque<PathBuf>>>);
 
 impl ScratchFolders {
-    pub fn new(data_dir: &Path) -> ScratchFolders {
+    pub(super) fn new(data_dir: &Path) -> ScratchFolders {
         let removals = Removals::default();
         ScratchFolders {
             top: data_dir.join(TASK_TMP),
@@ -63,7 +63,7 @@ impl ScratchFolders {
         }
     }
 
-    pub async fn for_assignment(&self, assigned: &AssignedTask) -> Arc<Scratch> {
+    pub(super) async fn for_assignment(&self, assigned: &AssignedTask) -> Arc<Scratch> {
         let is_awake_again = self.kept.lock().contains_key(&assigned.id);
         let lasting = match assigned.template.settings.keeps_files && !is_awake_again {
             true => Some(self.lasting.take(assigned).await),
@@ -72,7 +72,7 @@ impl ScratchFolders {
         self.for_task(assigned.id, lasting).await
     }
 
-    pub fn remove_those_of_removed_services(&self, view: &NodeView) {
+    pub(super) fn remove_those_of_removed_services(&self, view: &NodeView) {
         self.lasting.keep_those_of(view);
     }
 
@@ -103,7 +103,7 @@ impl ScratchFolders {
     }
 
     /// The folder of a task that runs or sleeps on this node.
-    pub fn of_running(&self, task: TaskId) -> Option<Arc<Scratch>> {
+    pub(super) fn of_running(&self, task: TaskId) -> Option<Arc<Scratch>> {
         let current = self.current.lock().get(&task).cloned();
         current?.upgrade()
     }
@@ -111,7 +111,7 @@ impl ScratchFolders {
 
 impl Scratch {
     /// While the result exists, further instances of the task get this folder.
-    pub fn keep(self: &Arc<Self>) -> Arc<Scratch> {
+    pub(super) fn keep(self: &Arc<Self>) -> Arc<Scratch> {
         let [kept, _] = &self.lists;
         kept.lock().insert(self.task, Arc::downgrade(self));
         self.clone()

@@ -4,7 +4,7 @@ use std::time::Instant;
 use crate::limits::{LOADED_TICKS_MIN, TICK};
 
 #[derive(Default)]
-pub struct Activity {
+pub(super) struct Activity {
     /// One bit for each tick, which is set if a guest has run. The lowest one is that of `last_run`.
     ticks: u128,
     last_run: Option<Instant>,
@@ -12,12 +12,12 @@ pub struct Activity {
 
 impl Activity {
     /// Notes that a guest has run in the tick that has just ended.
-    pub fn note_run(&mut self, now: Instant) {
+    pub(super) fn note_run(&mut self, now: Instant) {
         self.ticks = self.ticks_at(now) | 1;
         self.last_run = Some(now);
     }
 
-    pub fn is_under_load(&self, now: Instant) -> bool {
+    pub(super) fn is_under_load(&self, now: Instant) -> bool {
         self.ticks_at(now).count_ones() >= LOADED_TICKS_MIN
     }
 

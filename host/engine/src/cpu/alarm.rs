@@ -16,7 +16,7 @@ use parking_lot::Mutex;
 use crate::error::EngineError;
 
 /// The thread that wakes waiting guests. Dropping this value ends the thread.
-pub struct Alarms {
+pub(crate) struct Alarms {
     queue: Arc<Queue>,
 }
 
@@ -36,7 +36,7 @@ struct Waiting {
 }
 
 impl Alarms {
-    pub fn start() -> Result<Alarms, EngineError> {
+    pub(crate) fn start() -> Result<Alarms, EngineError> {
         let queue = Arc::new(Queue::default());
         let thread_queue = queue.clone();
         let thread = std::thread::Builder::new()
@@ -49,7 +49,7 @@ impl Alarms {
         Ok(Alarms { queue })
     }
 
-    pub fn queue(&self) -> &Arc<Queue> {
+    pub(crate) fn queue(&self) -> &Arc<Queue> {
         &self.queue
     }
 }

@@ -99,12 +99,12 @@ impl CpuLimit {
 }
 
 /// Returns the CPU time that this thread has used. Waiting for a core or a disk uses none.
-pub fn thread_time() -> Duration {
+pub(crate) fn thread_time() -> Duration {
     Duration::try_from(clock_gettime(ClockId::ThreadCPUTime)).unwrap_or_default()
 }
 
 /// Returns the CPU time that this thread has used since it last asked.
-pub fn uncounted_thread_time() -> Duration {
+pub(crate) fn uncounted_thread_time() -> Duration {
     thread_local! {
         static COUNTED: Cell<Duration> = const { Cell::new(Duration::ZERO) };
     }

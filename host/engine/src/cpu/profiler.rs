@@ -18,10 +18,10 @@ const OTHER_STACKS: &str = "(other stacks)";
 
 /// The number of samples of each stack. A stack is the names of its functions from the outermost one on,
 /// each on a line.
-pub type Stacks = BTreeMap<String, u64>;
+pub(crate) type Stacks = BTreeMap<String, u64>;
 
 #[derive(Default)]
-pub struct Profiler {
+pub(crate) struct Profiler {
     recordings: AtomicUsize,
     /// The samples since the earliest recording began, and the size of their texts.
     stacks: Mutex<(Stacks, usize)>,
@@ -34,7 +34,7 @@ struct Recording<'a>(&'a Profiler);
 
 impl Profiler {
     /// Recordings can overlap.
-    pub async fn record(&self, duration: Duration) -> Stacks {
+    pub(crate) async fn record(&self, duration: Duration) -> Stacks {
         let before = {
             let stacks = self.stacks.lock();
             self.recordings.fetch_add(1, Ordering::Relaxed);
@@ -51,11 +51,11 @@ impl Profiler {
         stacks
     }
 
-    pub fn is_recording(&self) -> bool {
+    pub(crate) fn is_recording(&self) -> bool {
         self.recordings.load(Ordering::Relaxed) > 0
     }
 
-    pub fn sample(&self, store: impl AsContext) {
+    pub(crate) fn sample(&self, store: impl AsContext) {
         self.account.get_or_init(Account::default).charge(|| {
             let backtrace = WasmBacktrace::capture(store);
             let mut stack = Vec::from_iter(backtrace.frames().iter().rev().map(name)).join("\n");

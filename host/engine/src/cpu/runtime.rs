@@ -12,12 +12,12 @@ use crate::limits::BLOCKING_THREADS_MAX;
 const EVENT_INTERVAL_TURNS: u32 = 4;
 
 /// Starts the runtime that all tasks share.
-pub fn shared_runtime(threads: usize) -> io::Result<Runtime> {
+pub(crate) fn shared_runtime(threads: usize) -> io::Result<Runtime> {
     start("guest", threads)
 }
 
 /// Starts a runtime for one saturated guest at a time.
-pub fn dedicated_runtime() -> io::Result<Runtime> {
+pub(crate) fn dedicated_runtime() -> io::Result<Runtime> {
     start("dedicated-guest", 1)
 }
 

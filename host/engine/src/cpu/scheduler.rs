@@ -24,15 +24,15 @@ use minicloud_net::TaskNet;
 use super::meter::CpuMeter;
 use super::ticker::Pulse;
 use crate::exit::ExitPublisher;
-pub use dedicated::DedicatedThreads;
-pub use file_turns::{FileTurns, while_syncing};
+pub(crate) use dedicated::DedicatedThreads;
+pub(crate) use file_turns::{FileTurns, while_syncing};
 use guest::Guest;
-pub use load::Load;
+pub(crate) use load::Load;
 use load::Work;
-pub use pool::{Next, Pool};
-pub use priority::{Cores, Priority, is_low_priority_thread};
-pub use signal::Signal;
-pub use turn::Turn;
+pub(crate) use pool::{Next, Pool};
+pub(crate) use priority::{Cores, Priority, is_low_priority_thread};
+pub(crate) use signal::Signal;
+pub(crate) use turn::Turn;
 
 /// The CPU scheduler of one task.
 pub struct CpuScheduler {
@@ -99,7 +99,7 @@ pub(crate) mod tests {
     use super::*;
     use crate::cpu::runtime::dedicated_runtime;
 
-    pub fn scheduler(cpu_millis: u32) -> (Arc<CpuScheduler>, watch::Receiver<Option<Exit>>) {
+    pub(crate) fn scheduler(cpu_millis: u32) -> (Arc<CpuScheduler>, watch::Receiver<Option<Exit>>) {
         let switch = Switch::new(NodeId(1), Arc::new(NoUplink));
         let (publisher, exit) = ExitPublisher::new();
         let pool = |name| Pool::new(name, 1, Priority::new(0, Cores::All), &Handle::current());

@@ -68,12 +68,12 @@ impl Drop for Running<'_> {
 }
 
 /// The thread that advances the epoch. Dropping this value ends the thread.
-pub struct Ticker {
+pub(crate) struct Ticker {
     pulse: Arc<Pulse>,
 }
 
 impl Ticker {
-    pub fn start(engines: [EngineWeak; 2]) -> Result<Ticker, EngineError> {
+    pub(crate) fn start(engines: [EngineWeak; 2]) -> Result<Ticker, EngineError> {
         let pulse = Arc::new(Pulse::default());
         let thread_pulse = pulse.clone();
         let thread = std::thread::Builder::new()
@@ -86,7 +86,7 @@ impl Ticker {
         Ok(Ticker { pulse })
     }
 
-    pub fn pulse(&self) -> &Arc<Pulse> {
+    pub(crate) fn pulse(&self) -> &Arc<Pulse> {
         &self.pulse
     }
 }

@@ -1,19 +1,19 @@
 //! The capabilities of a task, one module for each: its network, HTTP, clock, log, volumes, files,
 //! configs, key-value buckets, and information about the task itself.
-pub mod capture;
-pub mod clocks;
-pub mod config_store;
-pub mod console;
-pub mod files;
-pub mod http;
-pub mod keyvalue;
-pub mod logging;
-pub mod logs;
+pub(crate) mod capture;
+pub(crate) mod clocks;
+pub(crate) mod config_store;
+pub(crate) mod console;
+pub(crate) mod files;
+pub(crate) mod http;
+pub(crate) mod keyvalue;
+pub(crate) mod logging;
+pub(crate) mod logs;
 mod paced;
-pub mod program_host;
-pub mod programs;
-pub mod random;
-pub mod sockets;
-pub mod task;
-pub mod tls;
-pub mod volumes;
+pub(crate) mod program_host;
+pub(crate) mod programs;
+pub(crate) mod random;
+pub(crate) mod sockets;
+pub(crate) mod task;
+pub(crate) mod tls;
+pub(crate) mod volumes;

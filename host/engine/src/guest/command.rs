@@ -12,7 +12,7 @@ use crate::cpu::scheduler::Turn;
 use crate::error::EngineError;
 
 /// Runs a command to its end. The caller passes this future to the CPU scheduler with the same `turn`.
-pub async fn run(
+pub(crate) async fn run(
     context: Arc<TaskContext>,
     component: Component,
     turn: Arc<Turn>,
@@ -54,7 +54,11 @@ pub async fn run(
 }
 
 /// Runs the shell or a command of an image with programs. Its caller reports whether the task is ready.
-pub async fn run_program(context: Arc<TaskContext>, command: Component, turn: Arc<Turn>) -> Exit {
+pub(crate) async fn run_program(
+    context: Arc<TaskContext>,
+    command: Component,
+    turn: Arc<Turn>,
+) -> Exit {
     match call(&context, &command, &turn, &mut None).await {
         Ok(result) => trap::exit_of(result, &context.memory),
         Err(error) => Exit::Trapped {

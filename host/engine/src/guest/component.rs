@@ -56,7 +56,7 @@ pub struct Component {
 }
 
 /// What an image has besides its code.
-pub struct Additions {
+pub(crate) struct Additions {
     pub files: Option<Node>,
     pub is_reusable: bool,
     pub is_single: bool,
@@ -75,7 +75,7 @@ struct Inner {
 }
 
 /// The entry point of a component, ready to be instantiated.
-pub enum Entry {
+pub(crate) enum Entry {
     Http(ProxyPre<GuestState>),
     CommandP3(wasmtime_wasi::p3::bindings::CommandPre<GuestState>),
     CommandP2(wasmtime_wasi::p2::bindings::CommandPre<GuestState>),

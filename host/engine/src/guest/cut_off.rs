@@ -13,7 +13,7 @@ use wasmtime_wasi_http::{Error, WasiBody};
 
 /// Exists as long as an instance runs.
 #[derive(Default)]
-pub struct Alive(Arc<()>);
+pub(crate) struct Alive(Arc<()>);
 
 struct GuardedBody {
     body: WasiBody,
@@ -21,7 +21,7 @@ struct GuardedBody {
 }
 
 /// Aborts the bodies that a WASI 0.2 guest has not finished.
-pub fn abort_bodies(table: &mut ResourceTable) {
+pub(crate) fn abort_bodies(table: &mut ResourceTable) {
     for resource in table.iter_mut() {
         if let Some(body) = resource.downcast_mut::<HostOutgoingBody>() {
             let (unused, _) = HostOutgoingBody::new(StreamContext::Response, None, 1, 1);
@@ -32,11 +32,11 @@ pub fn abort_bodies(table: &mut ResourceTable) {
 
 impl Alive {
     /// Reports whether a client still reads a body of the instance.
-    pub fn has_bodies(&self) -> bool {
+    pub(crate) fn has_bodies(&self) -> bool {
         Arc::weak_count(&self.0) > 0
     }
 
-    pub fn guard(&self, body: WasiBody) -> WasiBody {
+    pub(crate) fn guard(&self, body: WasiBody) -> WasiBody {
         let instance = Arc::downgrade(&self.0);
         WasiBody::new(GuardedBody { body, instance })
     }

@@ -119,7 +119,7 @@ fn add_p3(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
 }
 
 /// Returns the names of all imports of a component.
-pub fn import_names(component: &Component) -> Vec<String> {
+pub(crate) fn import_names(component: &Component) -> Vec<String> {
     let component_type = component.component_type();
     let imports = component_type.imports(component.engine());
     imports.map(|(name, _)| name.to_owned()).collect()

@@ -24,7 +24,7 @@ use super::capability::tls::WasiTls;
 use crate::memory::budget::StoreMemory;
 use crate::memory::pool_share::PoolShare;
 use crate::memory::stacks::Stacks;
-pub use context::{Host, TaskContext};
+pub(crate) use context::{Host, TaskContext};
 
 /// The state that the host calls of one instance use.
 pub struct GuestState {

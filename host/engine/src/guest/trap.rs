@@ -14,7 +14,7 @@ use crate::memory::address_space::AddressSpaceFull;
 use crate::memory::budget::MemoryBudget;
 
 /// Returns how a command ended.
-pub fn exit_of(result: wasmtime::Result<Result<(), ()>>, budget: &MemoryBudget) -> Exit {
+pub(crate) fn exit_of(result: wasmtime::Result<Result<(), ()>>, budget: &MemoryBudget) -> Exit {
     match result {
         Ok(Ok(())) => Exit::Completed,
         Ok(Err(())) => Exit::Failed { code: 1 },
@@ -27,7 +27,7 @@ pub fn exit_of(result: wasmtime::Result<Result<(), ()>>, budget: &MemoryBudget) 
 }
 
 /// Returns the exit of a task whose component trapped.
-pub fn trapped(error: &wasmtime::Error, budget: &MemoryBudget) -> Exit {
+pub(crate) fn trapped(error: &wasmtime::Error, budget: &MemoryBudget) -> Exit {
     Exit::Trapped {
         message: message_of(error, budget),
         backtrace: backtrace_of(error),
@@ -35,7 +35,7 @@ pub fn trapped(error: &wasmtime::Error, budget: &MemoryBudget) -> Exit {
 }
 
 /// Returns the cause of a trap in one line. Names the memory limit if the task has reached it.
-pub fn message_of(error: &wasmtime::Error, budget: &MemoryBudget) -> String {
+pub(crate) fn message_of(error: &wasmtime::Error, budget: &MemoryBudget) -> String {
     let cause = limited_text(error.root_cause());
     let cause = cause.lines().next().unwrap_or_default();
     if let Some(address_space) = budget.full_address_space() {
@@ -49,7 +49,7 @@ pub fn message_of(error: &wasmtime::Error, budget: &MemoryBudget) -> String {
 }
 
 /// Returns the call stack of the guest, or an empty text if there is none.
-pub fn backtrace_of(error: &wasmtime::Error) -> String {
+pub(crate) fn backtrace_of(error: &wasmtime::Error) -> String {
     let text = error.downcast_ref::<WasmBacktrace>().map(limited_text);
     let text = text.unwrap_or_default();
 
@@ -59,7 +59,7 @@ pub fn backtrace_of(error: &wasmtime::Error) -> String {
 
 /// Returns the error for a component that could not be instantiated. Either this node has no room
 /// for it, or the component itself failed.
-pub fn start_error(error: &wasmtime::Error, context: &TaskContext) -> EngineError {
+pub(crate) fn start_error(error: &wasmtime::Error, context: &TaskContext) -> EngineError {
     let reason = limited_text(format_args!("{error:#}"));
     if error.is::<wasmtime::PoolConcurrencyLimitError>() {
         return EngineError::Full {
@@ -93,7 +93,7 @@ pub fn start_error(error: &wasmtime::Error, context: &TaskContext) -> EngineErro
 }
 
 /// Returns the exit of a task that ended because the host itself panicked.
-pub fn host_panicked(panic: &(dyn std::any::Any + Send)) -> Exit {
+pub(crate) fn host_panicked(panic: &(dyn std::any::Any + Send)) -> Exit {
     let text = match panic.downcast_ref::<&str>() {
         Some(text) => *text,
         None => panic.downcast_ref::<String>().map_or("", String::as_str),

@@ -15,7 +15,7 @@ use tokio::sync::oneshot;
 use queue::{Queue, Ticket};
 
 /// The admission of requests to one task.
-pub struct Admission {
+pub(crate) struct Admission {
     active_max: u32,
     state: Mutex<State>,
 }
@@ -30,10 +30,10 @@ struct State {
 
 /// The queue has no room for a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct QueueFull;
+pub(crate) struct QueueFull;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct AdmissionCounts {
+pub(crate) struct AdmissionCounts {
     pub admitted: u64,
     pub active: u32,
     pub queued: u32,
@@ -42,7 +42,7 @@ pub struct AdmissionCounts {
 }
 
 /// Allows a request to run in the guest. Dropping it admits the next request.
-pub struct Permit {
+pub(crate) struct Permit {
     admission: Arc<Admission>,
     has_waited: bool,
 }
@@ -59,7 +59,7 @@ struct Place<'a> {
 }
 
 impl Admission {
-    pub fn new(active_max: u32, queued_max: usize) -> Arc<Admission> {
+    pub(crate) fn new(active_max: u32, queued_max: usize) -> Arc<Admission> {
         Arc::new(Admission {
             active_max: active_max.max(1),
             state: Mutex::new(State {
@@ -75,7 +75,7 @@ impl Admission {
     /// Waits for a permit. Dropping the future leaves the queue.
     ///
     /// A request that waits can still fail, if another client needs its place in a full queue.
-    pub async fn enter(self: &Arc<Self>, client: IpAddr) -> Result<Permit, QueueFull> {
+    pub(crate) async fn enter(self: &Arc<Self>, client: IpAddr) -> Result<Permit, QueueFull> {
         let (ticket, permit) = match self.enter_or_queue(client)? {
             Entry::Admitted(permit) => return Ok(permit),
             Entry::Queued(ticket, permit) => (ticket, permit),
@@ -90,7 +90,7 @@ impl Admission {
         Ok(permit)
     }
 
-    pub fn counts(&self) -> AdmissionCounts {
+    pub(crate) fn counts(&self) -> AdmissionCounts {
         let state = self.state.lock();
         let saturated_now = state.saturated_since.map(|since| since.elapsed());
         AdmissionCounts {
@@ -146,7 +146,7 @@ impl Admission {
 }
 
 impl Permit {
-    pub fn has_waited(&self) -> bool {
+    pub(crate) fn has_waited(&self) -> bool {
         self.has_waited
     }
 }

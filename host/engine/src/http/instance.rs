@@ -29,22 +29,22 @@ use crate::error::EngineError;
 use crate::guest::component::{Component, Entry};
 use crate::guest::store::{GuestState, TaskContext};
 use crate::guest::trap;
-pub use fresh::FreshInstances;
-pub use kept::{Caller, KeptInstance};
-pub use pool::{Pool, Queue};
-pub use program::{Ended, Serving, run_program};
+pub(crate) use fresh::FreshInstances;
+pub(crate) use kept::{Caller, KeptInstance};
+pub(crate) use pool::{Pool, Queue};
+pub(crate) use program::{Ended, Serving, run_program};
 
 /// The optional export with which a reusable instance loads its application.
 const PREPARE: &str = "prepare";
 
-pub enum Instances {
+pub(crate) enum Instances {
     Kept(Caller),
     Pooled(Arc<Queue>),
     Fresh(Arc<FreshInstances>),
 }
 
 /// Why an instance has not responded.
-pub enum Failure {
+pub(crate) enum Failure {
     /// No instance could be created in time, because other requests use the memory or the pool.
     NoRoom,
     /// The instance has trapped or was replaced.
@@ -65,7 +65,11 @@ impl Instances {
     /// Returns when the response begins. The guest holds the permit until its handler returns.
     ///
     /// Dropping the future cancels the request as far as possible.
-    pub async fn answer(&self, request: Request, permit: Arc<Permit>) -> Result<Response, Failure> {
+    pub(crate) async fn answer(
+        &self,
+        request: Request,
+        permit: Arc<Permit>,
+    ) -> Result<Response, Failure> {
         match self {
             Instances::Kept(caller) => caller.answer(request, permit).await,
             Instances::Pooled(queue) => queue.answer(request, permit).await,

@@ -47,7 +47,7 @@ use handler::Handler;
 use interleave::interleave;
 use uploads::Uploads;
 
-pub struct Server {
+pub(crate) struct Server {
     pub context: Arc<TaskContext>,
     pub component: Component,
     pub admission: Arc<Admission>,
@@ -58,7 +58,7 @@ pub struct Server {
 
 impl Server {
     /// Serves until the task has drained, or until an instance cannot be replaced. `first` is the instance of a program.
-    pub async fn run(self, first: Option<Box<Serving>>, ready: Ready) -> Exit {
+    pub(crate) async fn run(self, first: Option<Box<Serving>>, ready: Ready) -> Exit {
         if self.component.kind() != ComponentKind::Http(WasiVersion::P3) {
             return self.run_with_fresh_instances(first, ready).await;
         }

@@ -24,21 +24,21 @@ use crate::limits::{CACHE_BYTES_MAX, CACHE_FILES_MAX};
 const REWRITE_VERSION: &str = "0.5.0";
 
 /// The folder of one engine configuration.
-pub struct Cache {
+pub(super) struct Cache {
     folder: PathBuf,
     engine: wasmtime::Engine,
 }
 
 /// Where a component came from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Origin {
+pub(super) enum Origin {
     Cached,
     Compiled,
 }
 
 impl Cache {
     /// Opens the folder that belongs to `engine` under `cache_dir`, and creates it if necessary.
-    pub fn open(cache_dir: &Path, engine: &wasmtime::Engine) -> Result<Cache, EngineError> {
+    pub(super) fn open(cache_dir: &Path, engine: &wasmtime::Engine) -> Result<Cache, EngineError> {
         let folder = cache_dir.join(format!(
             "wasmtime-{REWRITE_VERSION}-{}",
             config::cache_key(engine)
@@ -73,7 +73,7 @@ impl Cache {
 
     /// Loads the component with this digest from the cache. If it is not there, calls `compile`
     /// and stores the result.
-    pub fn get_or_compile(
+    pub(super) fn get_or_compile(
         &self,
         digest: Digest,
         compile: impl FnOnce() -> Result<Vec<u8>, EngineError>,
@@ -100,7 +100,7 @@ impl Cache {
         Ok((shared.unwrap_or(component), Origin::Compiled))
     }
 
-    pub fn has(&self, digest: Digest) -> bool {
+    pub(super) fn has(&self, digest: Digest) -> bool {
         self.entry(digest).sum.exists()
     }
 
@@ -248,7 +248,7 @@ mod tests {
         let sum = hex_of(source);
         assert_eq!(
             (REWRITE_VERSION, sum.as_str()),
-            ("0.5.0", "14c9cdca53d15e7c"),
+            ("0.5.0", "3f12051fe08ab7fd"),
             "if the change alters the rewritten components, set REWRITE_VERSION to the next release"
         );
     }

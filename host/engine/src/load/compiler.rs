@@ -16,14 +16,14 @@ pub use child::run_compiler;
 pub use process::CompilerCommand;
 use queue::Queue;
 
-pub enum Compiler {
+pub(crate) enum Compiler {
     /// Only for components that the program itself contains.
     InProcess(Engines),
     Isolated(Queue),
 }
 
 impl Compiler {
-    pub fn new(
+    pub(crate) fn new(
         engines: &Engines,
         command: Option<CompilerCommand>,
         pulse: &Arc<Pulse>,
@@ -38,7 +38,7 @@ impl Compiler {
     ///
     /// `read` returns the component. It is called when a compiler is free, so that waiting components
     /// need no memory.
-    pub fn compile(
+    pub(crate) fn compile(
         &self,
         allocation: Allocation,
         read: impl Fn() -> Result<Vec<u8>, EngineError>,

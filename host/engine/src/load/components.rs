@@ -15,7 +15,7 @@ use crate::guest::component::{Additions, Component};
 use crate::limits::{COMPONENTS_LOADED_MAX, IMAGES_UNUSED_LOADED_MAX, LOADER_STACK_BYTES};
 use crate::spec::ComponentSource;
 
-pub struct Components {
+pub(crate) struct Components {
     loader: Loader,
     loaded: Mutex<Loaded>,
 }
@@ -41,16 +41,16 @@ enum Opened {
 }
 
 impl Components {
-    pub fn new(loader: Loader) -> Arc<Components> {
+    pub(crate) fn new(loader: Loader) -> Arc<Components> {
         let loaded = Mutex::default();
         Arc::new(Components { loader, loaded })
     }
 
-    pub fn stats(&self) -> EngineStats {
+    pub(crate) fn stats(&self) -> EngineStats {
         self.loader.stats()
     }
 
-    pub async fn load(
+    pub(crate) async fn load(
         self: &Arc<Self>,
         digest: Digest,
         source: ComponentSource,
@@ -72,7 +72,7 @@ impl Components {
     }
 
     /// Makes sure that the cache has all code of an image.
-    pub async fn compile(
+    pub(crate) async fn compile(
         self: &Arc<Self>,
         digest: Digest,
         source: ComponentSource,

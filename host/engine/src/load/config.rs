@@ -18,7 +18,7 @@ use crate::memory::recycling::{RecycledMemories, RecycledStacks};
 
 /// Where the memories and stacks of instances come from. Each choice needs its own machine code.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Allocation {
+pub(crate) enum Allocation {
     Pool,
     /// See [`crate::memory::recycling`].
     Recycling,
@@ -28,7 +28,7 @@ pub enum Allocation {
 
 impl Allocation {
     /// Returns the name with which a node tells its compiler process the allocation.
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Allocation::Pool => "pool",
             Allocation::Recycling => "recycling",
@@ -36,7 +36,7 @@ impl Allocation {
         }
     }
 
-    pub fn named(name: &str) -> Option<Allocation> {
+    pub(crate) fn named(name: &str) -> Option<Allocation> {
         [Allocation::Pool, Allocation::Recycling, Allocation::Compact]
             .into_iter()
             .find(|allocation| allocation.name() == name)
@@ -45,7 +45,7 @@ impl Allocation {
 
 /// The engines of wasmtime.
 #[derive(Clone)]
-pub struct Engines {
+pub(crate) struct Engines {
     /// Can run every component.
     pub general: wasmtime::Engine,
     /// The allocation of `general`.
@@ -54,7 +54,7 @@ pub struct Engines {
 }
 
 impl Engines {
-    pub fn new(capacity: Capacity) -> Result<Engines, EngineError> {
+    pub(crate) fn new(capacity: Capacity) -> Result<Engines, EngineError> {
         let (general, allocation) = match capacity.warning() {
             None => (pooled(capacity)?, Allocation::Pool),
             Some(warning) => {
@@ -70,7 +70,7 @@ impl Engines {
         })
     }
 
-    pub fn get(&self, allocation: Allocation) -> &wasmtime::Engine {
+    pub(crate) fn get(&self, allocation: Allocation) -> &wasmtime::Engine {
         match allocation {
             Allocation::Pool | Allocation::Compact => &self.general,
             Allocation::Recycling => &self.recycling,
@@ -79,7 +79,7 @@ impl Engines {
 }
 
 /// Creates an engine that reserves no memory, and compiles the same code as the one for this allocation.
-pub fn for_compiler(allocation: Allocation) -> Result<wasmtime::Engine, EngineError> {
+pub(crate) fn for_compiler(allocation: Allocation) -> Result<wasmtime::Engine, EngineError> {
     match allocation {
         Allocation::Pool => build(&base()),
         Allocation::Recycling => build(&recycling()),
@@ -172,7 +172,7 @@ fn pool(capacity: Capacity) -> PoolingAllocationConfig {
 
 /// Returns a key for the version and settings of an engine. Engines share compiled code only if
 /// their keys are equal.
-pub fn cache_key(engine: &wasmtime::Engine) -> String {
+pub(crate) fn cache_key(engine: &wasmtime::Engine) -> String {
     let mut hasher = Sha256Hasher(sha2::Sha256::default());
     engine.precompile_compatibility_hash().hash(&mut hasher);
     hasher.hex()

@@ -18,20 +18,20 @@ use crate::guest::component::Additions;
 use crate::limits::{COMPONENT_BYTES_MAX, PROGRAMS_PER_IMAGE_MAX};
 use crate::spec::ComponentSource;
 
-pub enum Image {
+pub(super) enum Image {
     /// A component without sections of minicloud.
     Plain(Bytes),
     Extended(Code, Additions, Option<Box<Further>>),
 }
 
 /// The components among the files of an image with programs.
-pub struct Further {
+pub(super) struct Further {
     pub shell: Code,
     pub programs: BTreeMap<String, Code>,
 }
 
 /// The component in an image with additions.
-pub struct Code {
+pub(super) struct Code {
     pub digest: Digest,
     pieces: Vec<Bytes>,
     mapping: Mapping,
@@ -43,7 +43,7 @@ struct Mapping(Option<Arc<Mmap>>);
 
 impl Image {
     /// Reads an image, and checks it against its digest.
-    pub fn open(digest: Digest, source: &ComponentSource) -> Result<Image, EngineError> {
+    pub(super) fn open(digest: Digest, source: &ComponentSource) -> Result<Image, EngineError> {
         let (image, mapping) = read_unchecked(source)?;
         let sections = match image_sections::split(&image) {
             Ok(Some(sections)) => sections,
@@ -89,7 +89,7 @@ impl Image {
 }
 
 impl Code {
-    pub fn bytes(&self) -> Vec<u8> {
+    pub(super) fn bytes(&self) -> Vec<u8> {
         let bytes = self.pieces.concat();
         self.mapping.release();
         bytes
@@ -151,7 +151,7 @@ impl Further {
 }
 
 /// Returns the bytes of an image, after checking them against its digest.
-pub fn read(digest: Digest, source: &ComponentSource) -> Result<Bytes, EngineError> {
+pub(super) fn read(digest: Digest, source: &ComponentSource) -> Result<Bytes, EngineError> {
     let (bytes, _) = read_unchecked(source)?;
     check(digest, finish(Context::new(&SHA256), &[&bytes]))?;
     Ok(bytes)

@@ -15,7 +15,7 @@ use crate::guest::component::{Component, ComponentKind, WasiVersion};
 use crate::guest::linker::GuestLinker;
 use crate::memory::recycling;
 
-pub struct Loader {
+pub(crate) struct Loader {
     engines: Engines,
     compiler: Compiler,
     cache_dir: PathBuf,
@@ -42,7 +42,7 @@ struct Target {
 }
 
 impl Loader {
-    pub fn new(
+    pub(crate) fn new(
         engines: Engines,
         cache_dir: PathBuf,
         compiler: Compiler,
@@ -59,7 +59,7 @@ impl Loader {
     }
 
     /// `read` returns the bytes of the component. It is only called if they must be compiled.
-    pub fn load(
+    pub(crate) fn load(
         &self,
         digest: Digest,
         read: impl Fn() -> Result<Vec<u8>, EngineError>,
@@ -91,11 +91,11 @@ impl Loader {
     }
 
     /// Reports whether this digest was compiled before. Its entry in the cache can still be damaged.
-    pub fn is_cached(&self, digest: Digest) -> bool {
+    pub(crate) fn is_cached(&self, digest: Digest) -> bool {
         self.general.cache.has(digest)
     }
 
-    pub fn check_cached(&self, digest: Digest) -> Result<(), EngineError> {
+    pub(crate) fn check_cached(&self, digest: Digest) -> Result<(), EngineError> {
         if self.is_cached(digest) {
             return Ok(());
         }
@@ -105,7 +105,7 @@ impl Loader {
         })
     }
 
-    pub fn stats(&self) -> EngineStats {
+    pub(crate) fn stats(&self) -> EngineStats {
         EngineStats {
             compiled: self.compiled.load(Ordering::Relaxed),
             from_cache: self.from_cache.load(Ordering::Relaxed),

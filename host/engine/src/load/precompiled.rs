@@ -15,7 +15,7 @@ use std::path::Path;
     unsafe_code,
     reason = "the compiler cannot check compiled code; the comment above says why it is sound"
 )]
-pub fn load(
+pub(super) fn load(
     engine: &wasmtime::Engine,
     file: &Path,
 ) -> wasmtime::Result<wasmtime::component::Component> {
@@ -26,7 +26,7 @@ pub fn load(
 
 /// Like [`load`], for code that the compiler has just returned, or that `cache.rs` has read and verified.
 #[expect(unsafe_code, reason = "the compiler cannot check compiled code")]
-pub fn from_code(
+pub(super) fn from_code(
     engine: &wasmtime::Engine,
     code: &[u8],
 ) -> wasmtime::Result<wasmtime::component::Component> {

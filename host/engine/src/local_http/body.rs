@@ -12,15 +12,15 @@ use wasmtime_wasi_http::Error;
 
 use crate::limits::HTTP_BUFFER_BYTES_MAX;
 
-pub struct PipeBody(pub PipeReader);
+pub(crate) struct PipeBody(pub PipeReader);
 
 /// Dropping it resets the pipe, unless the body is complete.
-pub struct BodyWriter(pub PipeWriter);
+pub(crate) struct BodyWriter(pub PipeWriter);
 
 impl BodyWriter {
     /// Sends the body, or as much as the reader wants. `length` is that of the header. `on_write` gets the
     /// result of each attempt to write.
-    pub async fn send(
+    pub(crate) async fn send(
         mut self,
         mut body: impl Body<Data = Bytes, Error = Error> + Unpin,
         length: Option<u64>,
@@ -87,6 +87,6 @@ impl Body for PipeBody {
     }
 }
 
-pub fn content_length(headers: &HeaderMap) -> Option<u64> {
+pub(crate) fn content_length(headers: &HeaderMap) -> Option<u64> {
     headers.get(CONTENT_LENGTH)?.to_str().ok()?.parse().ok()
 }

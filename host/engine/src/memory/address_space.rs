@@ -20,7 +20,7 @@ pub struct AddressSpace {
 /// The error for a memory that does not fit into the address space.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
-pub struct AddressSpaceFull(pub AddressSpace);
+pub(crate) struct AddressSpaceFull(pub AddressSpace);
 
 impl AddressSpace {
     /// Returns `None` if this process has no limit.

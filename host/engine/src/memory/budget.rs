@@ -268,7 +268,7 @@ impl ResourceLimiter for StoreMemory {
 }
 
 /// Returns the memory of ended tasks and connections to the system, even if the node is idle by then.
-pub async fn trim_heap_regularly() {
+pub(crate) async fn trim_heap_regularly() {
     loop {
         tokio::time::sleep(HEAP_TRIM_INTERVAL).await;
         tokio::task::spawn_blocking(trim_heap).await.ok();

@@ -11,7 +11,7 @@ use crate::limits::{
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Capacity {
+pub(crate) struct Capacity {
     /// Number of instance slots.
     pub slots: u32,
     /// The address space of the process, if it is too small for a pool.
@@ -33,7 +33,7 @@ enum Limit {
 impl Capacity {
     /// Returns the capacity of a host with this much memory and the kernel settings of this
     /// machine.
-    pub fn of_host(memory_bytes: u64) -> Capacity {
+    pub(crate) fn of_host(memory_bytes: u64) -> Capacity {
         let capacity = Capacity::within(memory_bytes, maps_max());
         match AddressSpace::of_this_process() {
             Some(address_space) => capacity.in_address_space(address_space),
@@ -42,39 +42,39 @@ impl Capacity {
     }
 
     /// Returns the maximum number of tasks.
-    pub fn tasks_max(self) -> u32 {
+    pub(crate) fn tasks_max(self) -> u32 {
         self.slots - self.surplus_slots()
     }
 
     /// Returns the number of slots for concurrent WASI 0.2 requests, each of which needs an instance of
     /// its own.
-    pub fn surplus_slots(self) -> u32 {
+    pub(crate) fn surplus_slots(self) -> u32 {
         self.slots / 8
     }
 
     /// Returns the number of memories for instances that need more than one.
-    pub fn surplus_memories(self) -> u32 {
+    pub(crate) fn surplus_memories(self) -> u32 {
         self.slots / 4
     }
 
     /// Returns the number of instances that can use exceptions or garbage collection. Each needs a further memory.
     /// Concurrent WASI 0.2 requests can take only half of them.
-    pub fn heaps(self) -> u32 {
+    pub(crate) fn heaps(self) -> u32 {
         self.surplus_slots() * 2
     }
 
     /// Returns the number of stacks for instances that need more than one.
-    pub fn surplus_stacks(self) -> u32 {
+    pub(crate) fn surplus_stacks(self) -> u32 {
         self.slots / 4
     }
 
     /// Returns the number of tables for instances that need more than a slot has.
-    pub fn surplus_tables(self) -> u32 {
+    pub(crate) fn surplus_tables(self) -> u32 {
         self.slots
     }
 
     /// Returns what a small address space means for tasks.
-    pub fn warning(self) -> Option<String> {
+    pub(crate) fn warning(self) -> Option<String> {
         let (address_space, tasks_max) = (self.address_space?, self.tasks_max());
         Some(format!(
             "this node runs at most {tasks_max} tasks, and more slowly, because {address_space}"
@@ -153,7 +153,7 @@ fn maps_max() -> u32 {
 }
 
 /// The memory of this process in bytes, or 1 GiB if it is unknown.
-pub fn host_memory_bytes() -> u64 {
+pub(crate) fn host_memory_bytes() -> u64 {
     minicloud_heap::machine::memory_bytes().unwrap_or(1 << 30)
 }
 

@@ -16,14 +16,14 @@ const SURPLUS_USED: &str = "too many of its instances have several memories or t
 
 /// The memories and tables that each instance of a component needs.
 #[derive(Clone, Copy)]
-pub struct Needs {
+pub(crate) struct Needs {
     memories: u32,
     tables: u32,
 }
 
 /// The slots, memories, tables and stacks of the pool that belong to no task. Clones share them.
 #[derive(Clone)]
-pub struct Surplus {
+pub(crate) struct Surplus {
     slots: Arc<Semaphore>,
     memories: Arc<Semaphore>,
     tables: Arc<Semaphore>,
@@ -35,7 +35,7 @@ pub struct Surplus {
 }
 
 /// The part of the pool that one task can use.
-pub struct TaskShare {
+pub(crate) struct TaskShare {
     own_slot: Arc<Semaphore>,
     surplus: Surplus,
 }
@@ -50,7 +50,7 @@ pub struct PoolShare {
 
 impl Needs {
     /// Fails if the component needs more than any component may have.
-    pub fn of(component: &wasmtime::component::Component) -> Result<Needs, EngineError> {
+    pub(crate) fn of(component: &wasmtime::component::Component) -> Result<Needs, EngineError> {
         // The numbers are only unknown if the component imports a module. It cannot be linked then.
         let (memories, tables) = match component.resources_required() {
             Some(required) => (required.num_memories, required.num_tables),
@@ -71,7 +71,7 @@ impl Needs {
 }
 
 impl Surplus {
-    pub fn new(capacity: Capacity) -> Surplus {
+    pub(crate) fn new(capacity: Capacity) -> Surplus {
         let semaphore = |permits: u32| Arc::new(Semaphore::new(permits as usize));
         Surplus {
             slots: semaphore(capacity.surplus_slots()),
@@ -84,7 +84,7 @@ impl Surplus {
         }
     }
 
-    pub fn for_task(&self) -> TaskShare {
+    pub(crate) fn for_task(&self) -> TaskShare {
         TaskShare {
             own_slot: Arc::new(Semaphore::new(1)),
             surplus: self.clone(),
@@ -93,7 +93,7 @@ impl Surplus {
 }
 
 impl TaskShare {
-    pub fn take(&self, needs: Needs) -> Result<PoolShare, EngineError> {
+    pub(crate) fn take(&self, needs: Needs) -> Result<PoolShare, EngineError> {
         let surplus = &self.surplus;
         let more_memories = needs.memories.saturating_sub(1);
         let more_tables = needs.tables.saturating_sub(POOL_TABLES_PER_SLOT);

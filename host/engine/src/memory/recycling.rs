@@ -10,14 +10,14 @@ mod shelf;
 mod stack;
 
 use crate::limits::{RECYCLED_CODE_BYTES_MAX, RECYCLED_MEMORY_BYTES_MAX};
-pub use memory::RecycledMemories;
-pub use stack::RecycledStacks;
+pub(crate) use memory::RecycledMemories;
+pub(crate) use stack::RecycledStacks;
 
 const WASM_PAGE_BYTES: u64 = 64 << 10;
 
 /// Reports whether a component is small enough. Recycled memories get a copy of all data of the component,
 /// while the pool only copies the pages that the guest writes.
-pub fn suits(component: &wasmtime::component::Component) -> bool {
+pub(crate) fn suits(component: &wasmtime::component::Component) -> bool {
     let Some(required) = component.resources_required() else {
         return false;
     };

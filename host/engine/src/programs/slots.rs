@@ -9,7 +9,7 @@ use crate::guest::capability::programs::Outcome;
 use crate::limits::PROGRAMS_PER_TASK_MAX;
 
 #[derive(Default)]
-pub struct Slots {
+pub(super) struct Slots {
     by_number: BTreeMap<u32, Slot>,
     last_number: u32,
     /// The number of the program for which the shell waits. It makes one call at a time.
@@ -30,7 +30,7 @@ enum State {
 
 impl Slots {
     /// Returns the number of the program, unless there are too many.
-    pub fn add(&mut self, streams: Streams) -> Option<u32> {
+    pub(super) fn add(&mut self, streams: Streams) -> Option<u32> {
         if self.by_number.len() >= PROGRAMS_PER_TASK_MAX {
             return None;
         }
@@ -41,7 +41,7 @@ impl Slots {
         Some(self.last_number)
     }
 
-    pub fn end(&mut self, number: u32, code: u8) {
+    pub(super) fn end(&mut self, number: u32, code: u8) {
         if let Some(slot) = self.by_number.get_mut(&number) {
             slot.state = State::Ended(code);
         }
@@ -50,7 +50,7 @@ impl Slots {
         }
     }
 
-    pub fn wait(&mut self, number: u32, answer: oneshot::Sender<Outcome>) {
+    pub(super) fn wait(&mut self, number: u32, answer: oneshot::Sender<Outcome>) {
         let Some(slot) = self.by_number.get_mut(&number) else {
             return;
         };
@@ -68,12 +68,12 @@ impl Slots {
     }
 
     /// The streams of the program for which the shell waits, if it takes their output meanwhile.
-    pub fn streaming(&self) -> Option<Streams> {
+    pub(super) fn streaming(&self) -> Option<Streams> {
         let slot = self.by_number.get(&self.awaited.as_ref()?.0)?;
         (slot.streams.collection == Collection::Meanwhile).then(|| slot.streams.clone())
     }
 
-    pub fn pass_output_on(&mut self) {
+    pub(super) fn pass_output_on(&mut self) {
         if let Some(streams) = self.streaming()
             && let Some((_, answer)) = self.awaited.take()
         {
@@ -82,7 +82,7 @@ impl Slots {
     }
 
     /// Whether the shell has written all output that it takes meanwhile.
-    pub fn are_written(&self) -> bool {
+    pub(super) fn are_written(&self) -> bool {
         let mut slots = self.by_number.values();
         slots.all(|slot| slot.streams.collection == Collection::AtEnd)
     }

@@ -23,7 +23,7 @@ const UNREAD_MARK: &[u8] = b"\0unread\0";
 
 /// Clones share their content.
 #[derive(Clone)]
-pub struct Streams {
+pub(super) struct Streams {
     pub input: Option<MemoryInputPipe>,
     /// Standard output and standard error.
     pub captured: [Capture; 2],
@@ -32,7 +32,7 @@ pub struct Streams {
 
 impl Streams {
     /// Takes the input and the variable from the program.
-    pub fn take_from(program: &mut Program) -> Streams {
+    pub(super) fn take_from(program: &mut Program) -> Streams {
         let index = program.env.iter().position(|(name, _)| name == VARIABLE);
         let request = index.map(|index| program.env.remove(index).1);
         let collection = match request {
@@ -53,18 +53,18 @@ impl Streams {
     }
 
     /// Returns when there is output, and more has had some time to arrive.
-    pub async fn has_output(&self) {
+    pub(super) async fn has_output(&self) {
         self.has(1).await;
         let _ = timeout(PROGRAM_OUTPUT_DELAY, self.has(PROGRAM_OUTPUT_PIECE_BYTES)).await;
     }
 
-    pub fn so_far(&self) -> Outcome {
+    pub(super) fn so_far(&self) -> Outcome {
         let mut outcome = self.take(0);
         outcome.errors.extend(RUNNING_MARK);
         outcome
     }
 
-    pub fn at_end(&self, code: u8) -> Outcome {
+    pub(super) fn at_end(&self, code: u8) -> Outcome {
         let mut outcome = self.take(code);
         if self.collection == Collection::Meanwhile {
             let unread = self

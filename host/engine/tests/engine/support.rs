@@ -29,27 +29,27 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use deadline::Deadline;
 
 /// The longest time that a test waits for anything.
-pub const TIMEOUT: Duration = Duration::from_secs(20);
-pub const NETWORK: NetworkId = NetworkId(1);
-pub const OTHER_NETWORK: NetworkId = NetworkId(2);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(20);
+pub(crate) const NETWORK: NetworkId = NetworkId(1);
+pub(crate) const OTHER_NETWORK: NetworkId = NetworkId(2);
 const NODE: NodeId = NodeId(1);
 
 /// The test guests: commands and HTTP services for WASI 0.2 and 0.3.
-pub const CLI2: &str = "test-cli2";
-pub const CLI3: &str = "test_cli3";
-pub const LIFECYCLE: &str = "test_lifecycle";
-pub const HTTP2: &str = "test_http2";
-pub const HTTP3: &str = "test_http3";
+pub(crate) const CLI2: &str = "test-cli2";
+pub(crate) const CLI3: &str = "test_cli3";
+pub(crate) const LIFECYCLE: &str = "test_lifecycle";
+pub(crate) const HTTP2: &str = "test_http2";
+pub(crate) const HTTP3: &str = "test_http3";
 
 /// A node on which tasks find services by name.
-pub struct Node {
+pub(crate) struct Node {
     pub engine: Engine,
     pub switch: Switch,
     routes: Mutex<Routes>,
 }
 
 /// A running task with its log.
-pub struct Running {
+pub(crate) struct Running {
     pub task: Task,
     pub net: TaskNet,
     pub address: Ipv4Addr,
@@ -58,22 +58,22 @@ pub struct Running {
 
 /// The lines that a task has logged.
 #[derive(Clone, Default)]
-pub struct Log(Arc<Mutex<Vec<(LogStream, String)>>>);
+pub(crate) struct Log(Arc<Mutex<Vec<(LogStream, String)>>>);
 
 impl Log {
-    pub fn lines(&self) -> Vec<String> {
+    pub(crate) fn lines(&self) -> Vec<String> {
         let lines = self.0.lock().unwrap();
         lines.iter().map(|(_, line)| line.clone()).collect()
     }
 
     /// Returns the lines of one stream.
-    pub fn of(&self, stream: LogStream) -> Vec<String> {
+    pub(crate) fn of(&self, stream: LogStream) -> Vec<String> {
         let mut lines = self.0.lock().unwrap().clone();
         lines.retain(|(line_stream, _)| *line_stream == stream);
         lines.into_iter().map(|(_, line)| line).collect()
     }
 
-    pub fn text(&self) -> String {
+    pub(crate) fn text(&self) -> String {
         self.lines().join("\n")
     }
 
@@ -86,7 +86,7 @@ impl Log {
     }
 }
 
-pub fn options() -> EngineOptions {
+pub(crate) fn options() -> EngineOptions {
     let folder = option_env!("CARGO_TARGET_TMPDIR").map_or_else(std::env::temp_dir, PathBuf::from);
     // The engine refuses the cache of another user.
     let user = std::fs::metadata("/proc/self").unwrap().uid();
@@ -101,7 +101,7 @@ pub fn options() -> EngineOptions {
 }
 
 /// Reads a component that was built in the workspace `guests`.
-pub fn guest(name: &str) -> Bytes {
+pub(crate) fn guest(name: &str) -> Bytes {
     let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join(format!(
         "../../guests/target/wasm32-wasip2/release/{name}.wasm"
     ));
@@ -116,22 +116,22 @@ pub fn guest(name: &str) -> Bytes {
     }
 }
 
-pub fn digest_of(bytes: &[u8]) -> Digest {
+pub(crate) fn digest_of(bytes: &[u8]) -> Digest {
     Digest(sha2::Sha256::digest(bytes).into())
 }
 
-pub async fn load(engine: &Engine, bytes: Bytes) -> Result<Component, EngineError> {
+pub(crate) async fn load(engine: &Engine, bytes: Bytes) -> Result<Component, EngineError> {
     engine
         .load(digest_of(&bytes), ComponentSource::Bytes(bytes))
         .await
 }
 
 impl Node {
-    pub fn new() -> Node {
+    pub(crate) fn new() -> Node {
         Node::with(options())
     }
 
-    pub fn with(options: EngineOptions) -> Node {
+    pub(crate) fn with(options: EngineOptions) -> Node {
         let node = Node {
             engine: Engine::new(options).unwrap(),
             switch: Switch::new(NODE, Arc::new(NoUplink)),
@@ -164,12 +164,12 @@ impl Node {
     }
 
     /// Attaches the test itself to a network, like a task without a component.
-    pub fn client(&self, network: NetworkId) -> TaskNet {
+    pub(crate) fn client(&self, network: NetworkId) -> TaskNet {
         self.attach("client", network, 0).1
     }
 
     /// Like [`Node::client`], with another address.
-    pub fn second_client(&self, network: NetworkId) -> TaskNet {
+    pub(crate) fn second_client(&self, network: NetworkId) -> TaskNet {
         self.attach("client", network, 1).1
     }
 
@@ -228,11 +228,11 @@ impl Node {
     }
 
     /// Runs a guest of the workspace `guests` as a task of `service`.
-    pub async fn run(&self, service: &str, guest_name: &str, args: &[&str]) -> Running {
+    pub(crate) async fn run(&self, service: &str, guest_name: &str, args: &[&str]) -> Running {
         self.run_with(service, guest_name, args, |_| {}).await
     }
 
-    pub async fn run_with(
+    pub(crate) async fn run_with(
         &self,
         service: &str,
         guest_name: &str,
@@ -247,7 +247,7 @@ impl Node {
             .expect(service)
     }
 
-    pub async fn start(
+    pub(crate) async fn start(
         &self,
         service: &str,
         component: &Component,
@@ -259,7 +259,7 @@ impl Node {
             .await
     }
 
-    pub async fn start_slot(
+    pub(crate) async fn start_slot(
         &self,
         service: &str,
         slot: u8,
@@ -286,25 +286,25 @@ impl Node {
 }
 
 impl Running {
-    pub async fn wait(&self) -> Exit {
+    pub(crate) async fn wait(&self) -> Exit {
         in_time("the task to end", self.task.wait()).await
     }
 }
 
 /// Sends one request on a new connection.
-pub async fn get(net: &TaskNet, host: &str, path: &str) -> (u16, Bytes) {
+pub(crate) async fn get(net: &TaskNet, host: &str, path: &str) -> (u16, Bytes) {
     let mut client = HttpClient::connect(net, host).await;
     client.get(path).await
 }
 
 /// An HTTP connection that is kept alive.
-pub struct HttpClient {
+pub(crate) struct HttpClient {
     sender: SendRequest<Full<Bytes>>,
     host: String,
 }
 
 impl HttpClient {
-    pub async fn connect(net: &TaskNet, host: &str) -> HttpClient {
+    pub(crate) async fn connect(net: &TaskNet, host: &str) -> HttpClient {
         let (name, port) = host.split_once(':').unwrap_or((host, "80"));
         let ip = net.resolve(name).expect(name)[0];
         let address = SocketAddr::new(ip, port.parse().unwrap());
@@ -318,7 +318,7 @@ impl HttpClient {
         }
     }
 
-    pub async fn send(
+    pub(crate) async fn send(
         &mut self,
         method: &str,
         path: &str,
@@ -338,7 +338,7 @@ impl HttpClient {
             .unwrap()
     }
 
-    pub async fn get(&mut self, path: &str) -> (u16, Bytes) {
+    pub(crate) async fn get(&mut self, path: &str) -> (u16, Bytes) {
         let response = self.send("GET", path, Bytes::new()).await;
         let status = response.status().as_u16();
         let body = in_time("a body", response.into_body().collect()).await;
@@ -347,7 +347,7 @@ impl HttpClient {
 }
 
 /// Waits for a future, and panics after `TIMEOUT`. That passes more slowly on a busy machine.
-pub async fn in_time<T>(what: &str, future: impl Future<Output = T>) -> T {
+pub(crate) async fn in_time<T>(what: &str, future: impl Future<Output = T>) -> T {
     let (mut future, mut deadline) = (std::pin::pin!(future), Deadline::after(TIMEOUT));
     loop {
         match tokio::time::timeout(Duration::from_secs(1), &mut future).await {
@@ -358,7 +358,7 @@ pub async fn in_time<T>(what: &str, future: impl Future<Output = T>) -> T {
 }
 
 /// Waits for a condition by testing it again and again, and panics after `TIMEOUT`.
-pub async fn eventually(what: &str, condition: impl Fn() -> bool) {
+pub(crate) async fn eventually(what: &str, condition: impl Fn() -> bool) {
     let mut deadline = Deadline::after(TIMEOUT);
     while !condition() {
         assert!(!deadline.has_passed(), "waited {TIMEOUT:?} for {what}");
@@ -367,7 +367,7 @@ pub async fn eventually(what: &str, condition: impl Fn() -> bool) {
 }
 
 /// Connects to the HTTP port of a task, and sends these bytes.
-pub async fn send(net: &TaskNet, server: &Running, bytes: impl AsRef<[u8]>) -> Connection {
+pub(crate) async fn send(net: &TaskNet, server: &Running, bytes: impl AsRef<[u8]>) -> Connection {
     let address = (server.address, 80).into();
     let mut connection = net.connect(None, address).await.unwrap();
     connection.write_all(bytes.as_ref()).await.unwrap();
@@ -375,7 +375,7 @@ pub async fn send(net: &TaskNet, server: &Running, bytes: impl AsRef<[u8]>) -> C
 }
 
 /// Reads until the server closes the connection.
-pub async fn rest(mut connection: Connection) -> String {
+pub(crate) async fn rest(mut connection: Connection) -> String {
     let mut text = String::new();
     let reading = connection.read_to_string(&mut text);
     in_time("the end of the response", reading).await.unwrap();

@@ -3,7 +3,7 @@ use bytes::Bytes;
 
 /// Builds a WASI 0.2 command. `module` is part of its core module, and `run` is the body of its
 /// function `run`. The module can import `now` from `host`.
-pub fn command(module: &str, run: &str) -> Bytes {
+pub(crate) fn command(module: &str, run: &str) -> Bytes {
     let text = format!(
         r#"(component
             (import "wasi:clocks/monotonic-clock@0.2.0"

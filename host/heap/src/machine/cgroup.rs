@@ -9,7 +9,7 @@ use super::field;
 
 /// A control group with a memory limit.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Cgroup {
+pub(super) struct Cgroup {
     pub limit_bytes: u64,
     /// The memory of all its processes, without cached files.
     pub used_bytes: u64,
@@ -23,7 +23,7 @@ enum Version {
 
 impl Cgroup {
     /// Returns the groups that limit this process.
-    pub fn of_this_process() -> Vec<Cgroup> {
+    pub(super) fn of_this_process() -> Vec<Cgroup> {
         let read = |path| {
             // The path of any mount can be invalid UTF-8.
             String::from_utf8_lossy(&fs::read(path).unwrap_or_default()).into_owned()

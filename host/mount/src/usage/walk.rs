@@ -33,7 +33,7 @@ struct Walk {
 }
 
 /// Returns the space that the content of a folder uses. Nothing may move in it meanwhile.
-pub fn of_folder(path: &Path) -> io::Result<u64> {
+pub(super) fn of_folder(path: &Path) -> io::Result<u64> {
     let mut walk = Walk {
         folder: File::open(path)?.into(),
         steps: Vec::new(),
@@ -53,7 +53,7 @@ pub fn of_folder(path: &Path) -> io::Result<u64> {
 }
 
 /// Returns the space of those files that no longer have a name.
-pub fn of_removed_files(files: impl Iterator<Item = Arc<File>>) -> u64 {
+pub(super) fn of_removed_files(files: impl Iterator<Item = Arc<File>>) -> u64 {
     let mut counted = BTreeSet::new();
     let mut used_bytes = 0;
     for file in files {

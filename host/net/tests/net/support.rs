@@ -19,39 +19,39 @@ use minicloud_net::{
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;
 
-pub const INGRESS: NetworkId = NetworkId(1);
-pub const EGRESS: NetworkId = NetworkId(2);
-pub const BLUE: NetworkId = NetworkId(10);
-pub const GREEN: NetworkId = NetworkId(20);
-pub const LOCAL_NODE: NodeId = NodeId(1);
-pub const REMOTE_NODE: NodeId = NodeId(2);
+pub(crate) const INGRESS: NetworkId = NetworkId(1);
+pub(crate) const EGRESS: NetworkId = NetworkId(2);
+pub(crate) const BLUE: NetworkId = NetworkId(10);
+pub(crate) const GREEN: NetworkId = NetworkId(20);
+pub(crate) const LOCAL_NODE: NodeId = NodeId(1);
+pub(crate) const REMOTE_NODE: NodeId = NodeId(2);
 
 /// A test that waits longer than this has failed.
 const WAIT_MAX: Duration = Duration::from_secs(20);
 
 /// The address of a task or virtual IP on a network: `10.<network>.<host / 256>.<host % 256>`.
-pub fn ip(network: NetworkId, host: u64) -> Ipv4Addr {
+pub(crate) fn ip(network: NetworkId, host: u64) -> Ipv4Addr {
     Ipv4Addr::new(10, network.0 as u8, (host >> 8) as u8, host as u8)
 }
 
-pub fn at(network: NetworkId, host: u64, port: u16) -> SocketAddr {
+pub(crate) fn at(network: NetworkId, host: u64, port: u16) -> SocketAddr {
     SocketAddr::new(ip(network, host).into(), port)
 }
 
-pub fn any(port: u16) -> SocketAddr {
+pub(crate) fn any(port: u16) -> SocketAddr {
     SocketAddr::new(Ipv4Addr::UNSPECIFIED.into(), port)
 }
 
-pub fn loopback(port: u16) -> SocketAddr {
+pub(crate) fn loopback(port: u16) -> SocketAddr {
     SocketAddr::new(Ipv4Addr::LOCALHOST.into(), port)
 }
 
 /// The virtual IP of a service. Its host number is 200 plus the id of the service.
-pub fn vip(network: NetworkId, service: u64, port: u16) -> SocketAddr {
+pub(crate) fn vip(network: NetworkId, service: u64, port: u16) -> SocketAddr {
     at(network, 200 + service, port)
 }
 
-pub fn addresses(networks: &[NetworkId], host: u64) -> BTreeMap<NetworkId, Ipv4Addr> {
+pub(crate) fn addresses(networks: &[NetworkId], host: u64) -> BTreeMap<NetworkId, Ipv4Addr> {
     networks
         .iter()
         .map(|network| (*network, ip(*network, host)))
@@ -59,9 +59,9 @@ pub fn addresses(networks: &[NetworkId], host: u64) -> BTreeMap<NetworkId, Ipv4A
 }
 
 /// Builds routes with the networks `ingress`, `egress`, `blue` and `green`, and any services.
-pub struct RoutesBuilder(Routes);
+pub(crate) struct RoutesBuilder(Routes);
 
-pub fn routes() -> RoutesBuilder {
+pub(crate) fn routes() -> RoutesBuilder {
     let network = |id: NetworkId, name: &str| {
         let route = NetworkRoute {
             id,
@@ -91,7 +91,7 @@ pub fn routes() -> RoutesBuilder {
 impl RoutesBuilder {
     /// Adds a service on `networks`. Each task is given by its id, which is also its host number,
     /// and its node.
-    pub fn service(
+    pub(crate) fn service(
         mut self,
         id: u64,
         name: &str,
@@ -127,14 +127,14 @@ impl RoutesBuilder {
         self
     }
 
-    pub fn change(mut self, id: u64, change: impl FnOnce(&mut ServiceRoute)) -> Self {
+    pub(crate) fn change(mut self, id: u64, change: impl FnOnce(&mut ServiceRoute)) -> Self {
         let mut service = (*self.0.services[&ServiceId(id)]).clone();
         change(&mut service);
         self.0.services.insert(ServiceId(id), Arc::new(service));
         self
     }
 
-    pub fn published(self, id: u64, target: u16) -> Self {
+    pub(crate) fn published(self, id: u64, target: u16) -> Self {
         let port = PublishedPort {
             published: 8000,
             target,
@@ -145,17 +145,17 @@ impl RoutesBuilder {
         self.change(id, |service| service.ports.push(port))
     }
 
-    pub fn build(self) -> Routes {
+    pub(crate) fn build(self) -> Routes {
         self.0
     }
 }
 
-pub fn attach(switch: &Switch, task: u64, networks: &[NetworkId]) -> TaskNet {
+pub(crate) fn attach(switch: &Switch, task: u64, networks: &[NetworkId]) -> TaskNet {
     switch.attach(TaskId(task), None, addresses(networks, task))
 }
 
 /// Attaches tasks 1 and 2 to the network `blue` of one node.
-pub fn two_tasks() -> (Switch, TaskNet, TaskNet) {
+pub(crate) fn two_tasks() -> (Switch, TaskNet, TaskNet) {
     let switch = Switch::new(LOCAL_NODE, Arc::new(minicloud_net::NoUplink));
     switch.set_routes(routes().build());
     let first = attach(&switch, 1, &[BLUE]);
@@ -164,7 +164,7 @@ pub fn two_tasks() -> (Switch, TaskNet, TaskNet) {
 }
 
 /// Connects two tasks and returns the end of the client, then the end of the server.
-pub async fn connected(client: &TaskNet, server: &TaskNet) -> (Connection, Connection) {
+pub(crate) async fn connected(client: &TaskNet, server: &TaskNet) -> (Connection, Connection) {
     let listener = server.listen(any(0), 8).unwrap();
 
     let to = at(BLUE, server.task().0, listener.local_address().port());
@@ -173,7 +173,7 @@ pub async fn connected(client: &TaskNet, server: &TaskNet) -> (Connection, Conne
 }
 
 /// Starts a server that writes its task id to each connection, for [`served_by`].
-pub fn serve_id(net: &TaskNet, port: u16) {
+pub(crate) fn serve_id(net: &TaskNet, port: u16) {
     let listener = net.listen(any(port), 128).unwrap();
     let id = net.task().0;
 
@@ -189,11 +189,11 @@ pub fn serve_id(net: &TaskNet, port: u16) {
 }
 
 /// Reads the id of the task that accepted the connection.
-pub async fn served_by(connection: &mut Connection) -> u64 {
+pub(crate) async fn served_by(connection: &mut Connection) -> u64 {
     connection.read_u64().await.unwrap()
 }
 
-pub async fn read_all(reader: &mut PipeReader) -> Result<Vec<u8>, NetError> {
+pub(crate) async fn read_all(reader: &mut PipeReader) -> Result<Vec<u8>, NetError> {
     let mut all = Vec::new();
     loop {
         let read = poll_fn(|cx| reader.poll_read_bytes(cx, 1 << 20));
@@ -207,7 +207,7 @@ pub async fn read_all(reader: &mut PipeReader) -> Result<Vec<u8>, NetError> {
     }
 }
 
-pub async fn write_all(writer: &mut PipeWriter, mut bytes: &[u8]) -> Result<(), NetError> {
+pub(crate) async fn write_all(writer: &mut PipeWriter, mut bytes: &[u8]) -> Result<(), NetError> {
     while !bytes.is_empty() {
         let write = poll_fn(|cx| writer.poll_write(cx, bytes));
         let count = timeout(WAIT_MAX, write)
@@ -219,7 +219,7 @@ pub async fn write_all(writer: &mut PipeWriter, mut bytes: &[u8]) -> Result<(), 
 }
 
 /// Polls once. Returns `None` instead of waiting.
-pub fn poll_now<T>(mut poll: impl FnMut(&mut Context<'_>) -> Poll<T>) -> Option<T> {
+pub(crate) fn poll_now<T>(mut poll: impl FnMut(&mut Context<'_>) -> Poll<T>) -> Option<T> {
     match poll(&mut Context::from_waker(Waker::noop())) {
         Poll::Ready(value) => Some(value),
         Poll::Pending => None,
@@ -227,7 +227,7 @@ pub fn poll_now<T>(mut poll: impl FnMut(&mut Context<'_>) -> Poll<T>) -> Option<
 }
 
 /// Lets all other async tasks run until they wait. The runtime must have a single thread.
-pub async fn settle() {
+pub(crate) async fn settle() {
     for _ in 0..50 {
         tokio::task::yield_now().await;
     }
@@ -235,7 +235,7 @@ pub async fn settle() {
 
 /// The state of an [`Overlay`].
 #[derive(Default)]
-pub struct OverlayState {
+pub(crate) struct OverlayState {
     switches: Mutex<HashMap<NodeId, Switch>>,
     /// How many streams were opened to each node.
     pub opened: Mutex<HashMap<NodeId, usize>>,
@@ -245,10 +245,10 @@ pub struct OverlayState {
 
 /// An overlay that connects switches in memory, as one node sees it.
 #[derive(Clone, Default)]
-pub struct Overlay(pub Arc<OverlayState>, NodeId);
+pub(crate) struct Overlay(pub Arc<OverlayState>, NodeId);
 
 impl Overlay {
-    pub fn switch(&self, node: NodeId) -> Switch {
+    pub(crate) fn switch(&self, node: NodeId) -> Switch {
         let switch = Switch::new(node, Arc::new(Overlay(self.0.clone(), node)));
         self.0.switches.lock().unwrap().insert(node, switch.clone());
         switch

@@ -10,7 +10,7 @@ pub(super) struct Pause {
 }
 
 impl Pause {
-    pub fn of_heartbeats(shared: &Arc<Shared>) -> Pause {
+    pub(super) fn of_heartbeats(shared: &Arc<Shared>) -> Pause {
         shared.raft.runtime_config().heartbeat(false);
         Pause {
             shared: Arc::downgrade(shared),
@@ -19,7 +19,7 @@ impl Pause {
     }
 
     /// Returns `None` if this node may not stand for election anyway.
-    pub fn of_elections(shared: &Arc<Shared>) -> Option<Pause> {
+    pub(super) fn of_elections(shared: &Arc<Shared>) -> Option<Pause> {
         let timers = shared.raft.runtime_config();
         if !timers.is_elect_enabled() {
             return None;

@@ -9,11 +9,11 @@ use crate::limits::{ELECTION_SLACK_FREE_NODES, ELECTION_SLACK_MAX, ELECTION_SLAC
 pub(crate) struct Slack(Option<WeakMachine>);
 
 impl Slack {
-    pub fn new(machine: WeakMachine) -> Slack {
+    pub(crate) fn new(machine: WeakMachine) -> Slack {
         Slack(Some(machine))
     }
 
-    pub fn get(&self) -> Duration {
+    pub(crate) fn get(&self) -> Duration {
         let state = self.0.as_ref().and_then(WeakMachine::state);
         let nodes = state.map_or(0, |state| state.nodes.len());
 

@@ -3,7 +3,7 @@ use minicloud_core::id::NodeId;
 use minicloud_core::state::{ClusterState, NodeStatus, Volume};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Shortage {
+pub(crate) enum Shortage {
     /// No copy in sync is available.
     NoCopy,
     /// The leading copy is lost, and no other one has taken over.
@@ -14,13 +14,13 @@ pub enum Shortage {
 }
 
 impl Shortage {
-    pub fn stops_tasks(self) -> bool {
+    pub(crate) fn stops_tasks(self) -> bool {
         self != Shortage::Degraded
     }
 }
 
 /// Returns the nodes that are not down, and whose copies are in sync.
-pub fn available(state: &ClusterState, volume: &Volume) -> Vec<NodeId> {
+pub(crate) fn available(state: &ClusterState, volume: &Volume) -> Vec<NodeId> {
     let is_up = |id: &NodeId| {
         state
             .nodes
@@ -35,7 +35,7 @@ pub fn available(state: &ClusterState, volume: &Volume) -> Vec<NodeId> {
 }
 
 /// A volume that no task has used yet lacks nothing.
-pub fn shortage(state: &ClusterState, volume: &Volume) -> Option<Shortage> {
+pub(crate) fn shortage(state: &ClusterState, volume: &Volume) -> Option<Shortage> {
     let (set, available) = (volume.roles()?, available(state, volume));
     match available.len() {
         0 => Some(Shortage::NoCopy),

@@ -14,7 +14,7 @@ use minicloud_core::time::{LeaderClock, Timestamp};
 use crate::limits::{FORECAST_HORIZON, FORECAST_ROUNDS_MAX};
 
 #[derive(Clone)]
-pub struct Simulation {
+pub(super) struct Simulation {
     pub state: ClusterState,
     now: Timestamp,
     /// Real ids are random, so small ones are free.
@@ -23,7 +23,7 @@ pub struct Simulation {
 
 impl Simulation {
     /// What only the passing time would cause is no effect of a loss: further runs, time limits and rebalancing.
-    pub fn new(mut state: ClusterState, now: Timestamp) -> Simulation {
+    pub(super) fn new(mut state: ClusterState, now: Timestamp) -> Simulation {
         for (id, service) in state.services.clone() {
             if service.spec.automation.schedule.is_some() {
                 let mut service = Service::clone(&service);
@@ -45,12 +45,12 @@ impl Simulation {
         }
     }
 
-    pub fn lose(&mut self, nodes: &BTreeSet<NodeId>) {
+    pub(super) fn lose(&mut self, nodes: &BTreeSet<NodeId>) {
         let nodes = nodes.iter().map(|id| (*id, NodeStatus::Down)).collect();
         self.apply(Command::SetNodeStatus { nodes });
     }
 
-    pub fn drain(&mut self, nodes: &BTreeSet<NodeId>) {
+    pub(super) fn drain(&mut self, nodes: &BTreeSet<NodeId>) {
         for &node in nodes {
             let change = NodeChange {
                 availability: Some(Availability::Drain),
@@ -61,7 +61,7 @@ impl Simulation {
     }
 
     /// Runs until nothing more happens within [`FORECAST_HORIZON`].
-    pub fn settle(&mut self) {
+    pub(super) fn settle(&mut self) {
         let end = self.now + FORECAST_HORIZON;
         for _ in 0..FORECAST_ROUNDS_MAX {
             let clock = LeaderClock {

@@ -41,7 +41,7 @@ struct Waiting {
 /// The task that writes a line.
 pub struct LogSource(Arc<Producer>);
 
-pub struct Line {
+pub(super) struct Line {
     producer: Arc<Producer>,
     at: SystemTime,
     stream: LogStream,
@@ -49,7 +49,7 @@ pub struct Line {
 }
 
 /// Keeps the queue open until it is dropped.
-pub struct Reader<'a>(&'a LogQueue);
+pub(super) struct Reader<'a>(&'a LogQueue);
 
 impl LogSource {
     pub fn new(service: Option<String>, task: TaskId) -> LogSource {
@@ -96,14 +96,14 @@ impl LogQueue {
 }
 
 impl Reader<'_> {
-    pub async fn wait(&self) {
+    pub(super) async fn wait(&self) {
         while self.0.waiting.lock().lines.is_empty() {
             self.0.filled.notified().await;
         }
     }
 
     /// Also returns the number of lines that had no room.
-    pub fn take(&self) -> (Vec<Line>, u64) {
+    pub(super) fn take(&self) -> (Vec<Line>, u64) {
         let waiting = std::mem::take(&mut *self.0.waiting.lock());
         (waiting.lines, waiting.missed)
     }
@@ -116,7 +116,7 @@ impl Drop for Reader<'_> {
     }
 }
 
-pub fn of_output(lines: Vec<Line>, hostname: &str) -> ExportLogsServiceRequest {
+pub(super) fn of_output(lines: Vec<Line>, hostname: &str) -> ExportLogsServiceRequest {
     let mut by_producer: BTreeMap<Arc<Producer>, Vec<LogRecord>> = BTreeMap::new();
     for line in lines {
         let stream = if line.stream == LogStream::Stdout {
@@ -138,7 +138,7 @@ pub fn of_output(lines: Vec<Line>, hostname: &str) -> ExportLogsServiceRequest {
     }
 }
 
-pub fn of_routes(
+pub(super) fn of_routes(
     requests: &[Arc<RequestRecord>],
     routes: &Routes,
     hostname: &str,

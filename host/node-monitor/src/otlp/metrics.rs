@@ -19,7 +19,7 @@ use crate::metrics::{Family, Labels, Metrics, SERVICE, Value, cumulative};
 /// The start of the counters and the current time, in nanoseconds since 1970.
 type Period = (u64, u64);
 
-pub fn request(
+pub(super) fn request(
     metrics: &Metrics,
     started: Timestamp,
     hostname: &str,

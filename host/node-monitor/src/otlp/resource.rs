@@ -14,13 +14,13 @@ const METHODS: [&str; 9] = [
 
 /// What has produced a record. The default is the node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Producer {
+pub(super) struct Producer {
     pub service: Option<String>,
     pub task: Option<TaskId>,
 }
 
 impl Producer {
-    pub fn resource(&self, hostname: &str) -> Option<Resource> {
+    pub(super) fn resource(&self, hostname: &str) -> Option<Resource> {
         let instance = self
             .task
             .map_or_else(|| hostname.to_owned(), |task| task.to_string());
@@ -36,7 +36,7 @@ impl Producer {
     }
 }
 
-pub fn scope() -> Option<InstrumentationScope> {
+pub(super) fn scope() -> Option<InstrumentationScope> {
     Some(InstrumentationScope {
         name: NODE.to_owned(),
         version: env!("CARGO_PKG_VERSION").to_owned(),
@@ -45,11 +45,11 @@ pub fn scope() -> Option<InstrumentationScope> {
 }
 
 /// Returns `None` for a method that the conventions do not know.
-pub fn known_method(record: &RequestRecord) -> Option<&str> {
+pub(super) fn known_method(record: &RequestRecord) -> Option<&str> {
     METHODS.into_iter().find(|method| *method == record.method)
 }
 
-pub fn of_request(record: &RequestRecord) -> Vec<KeyValue> {
+pub(super) fn of_request(record: &RequestRecord) -> Vec<KeyValue> {
     let port = record
         .host
         .rsplit_once(':')
@@ -82,7 +82,7 @@ pub fn of_request(record: &RequestRecord) -> Vec<KeyValue> {
 }
 
 /// By the conventions, a status from 400 on is an error of the client's span, and from 500 on of both.
-pub fn error_type(record: &RequestRecord) -> Option<String> {
+pub(super) fn error_type(record: &RequestRecord) -> Option<String> {
     let first_error = if record.side == Side::Caller {
         400
     } else {
@@ -94,7 +94,7 @@ pub fn error_type(record: &RequestRecord) -> Option<String> {
     }
 }
 
-pub fn text(key: &str, value: impl Into<String>) -> KeyValue {
+pub(super) fn text(key: &str, value: impl Into<String>) -> KeyValue {
     attribute(key, Value::StringValue(value.into()))
 }
 

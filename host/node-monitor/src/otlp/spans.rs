@@ -12,7 +12,7 @@ use opentelemetry_proto::tonic::trace::v1::{ResourceSpans, ScopeSpans, Span, Sta
 
 use super::resource::{Producer, error_type, known_method, of_request, scope};
 
-pub fn request(
+pub(super) fn request(
     records: &[Arc<RequestRecord>],
     routes: &Routes,
     hostname: &str,

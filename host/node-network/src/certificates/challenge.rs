@@ -10,17 +10,17 @@ use rustls::sign::CertifiedKey;
 use sha2::{Digest, Sha256};
 use tracing::warn;
 
-pub const PROTOCOL: &[u8] = b"acme-tls/1";
+pub(super) const PROTOCOL: &[u8] = b"acme-tls/1";
 
 /// Returns the answer to a TLS-ALPN-01 challenge (RFC 8737).
-pub fn certificate(host: &str, challenge: &Challenge) -> Option<CertifiedKey> {
+pub(super) fn certificate(host: &str, challenge: &Challenge) -> Option<CertifiedKey> {
     let digest = Sha256::digest(challenge.key_authorization.as_bytes());
     self_signed(host, vec![CustomExtension::new_acme_identifier(&digest)])
 }
 
 /// Lets an HTTP-01 challenge arrive over TLS before the host has its first certificate. An ACME server that
 /// follows a redirect to HTTPS accepts any certificate.
-pub fn placeholder(host: &str) -> Option<CertifiedKey> {
+pub(super) fn placeholder(host: &str) -> Option<CertifiedKey> {
     self_signed(host, Vec::new())
 }
 

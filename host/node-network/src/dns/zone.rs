@@ -13,24 +13,24 @@ use minicloud_net::Switch;
 use crate::limits::DNS_PACKET_BYTES_MAX;
 
 #[derive(Clone)]
-pub struct Zone {
+pub(super) struct Zone {
     switch: Switch,
 }
 
 #[derive(Clone, Copy)]
-pub enum Protocol {
+pub(super) enum Protocol {
     Udp,
     Tcp,
 }
 
 impl Zone {
-    pub fn new(switch: Switch) -> Zone {
+    pub(super) fn new(switch: Switch) -> Zone {
         Zone { switch }
     }
 
     /// Returns `None` if the bytes are not a request. An answer that is too large for the protocol
     /// is truncated, and its header says so.
-    pub fn answer(&self, request: &[u8], protocol: Protocol) -> Option<Vec<u8>> {
+    pub(super) fn answer(&self, request: &[u8], protocol: Protocol) -> Option<Vec<u8>> {
         let request = Message::from_vec(request).ok()?;
         if request.metadata.message_type != MessageType::Query {
             return None;

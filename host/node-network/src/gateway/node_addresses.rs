@@ -13,13 +13,13 @@ use tokio::sync::watch;
 
 use crate::limits::OWN_ADDRESSES_AGE_MAX;
 
-pub struct NodeAddresses {
+pub(super) struct NodeAddresses {
     view: watch::Receiver<Arc<NodeView>>,
     known: Mutex<Option<(Instant, HashSet<IpAddr>)>>,
 }
 
 impl NodeAddresses {
-    pub fn new(view: watch::Receiver<Arc<NodeView>>) -> NodeAddresses {
+    pub(super) fn new(view: watch::Receiver<Arc<NodeView>>) -> NodeAddresses {
         NodeAddresses {
             view,
             known: Mutex::default(),
@@ -27,7 +27,7 @@ impl NodeAddresses {
     }
 
     /// While the machine cannot list its interfaces, every address counts as its own.
-    pub fn contains(&self, ip: IpAddr) -> bool {
+    pub(super) fn contains(&self, ip: IpAddr) -> bool {
         if let Some((read_at, addresses)) = &*self.known.lock()
             && read_at.elapsed() < OWN_ADDRESSES_AGE_MAX
         {

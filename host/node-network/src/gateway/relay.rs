@@ -18,7 +18,11 @@ use tokio::time::sleep;
 use crate::limits::{EGRESS_CLOSE_CHECK_INTERVAL, EGRESS_DISCARDED_BYTES_MAX};
 
 /// Returns when the connection has ended. Resets it if `end` resolves first.
-pub async fn relay(mut socket: TcpStream, connection: Connection, end: impl Future<Output = ()>) {
+pub(super) async fn relay(
+    mut socket: TcpStream,
+    connection: Connection,
+    end: impl Future<Output = ()>,
+) {
     let (from_task, mut to_task) = connection.into_split();
     let is_complete = tokio::select! {
         biased;

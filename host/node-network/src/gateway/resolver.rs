@@ -18,7 +18,7 @@ use tracing::{debug, warn};
 
 use crate::limits::{LOOK_UP_TIMEOUT, LOOK_UPS_MAX, LOOK_UPS_PER_SERVICE_MAX};
 
-pub struct Resolver {
+pub(super) struct Resolver {
     threads: Arc<Semaphore>,
     by_service: Mutex<HashMap<Option<ServiceId>, Arc<Semaphore>>>,
 }
@@ -33,7 +33,7 @@ impl Default for Resolver {
 }
 
 impl Resolver {
-    pub fn resolve(
+    pub(super) fn resolve(
         &self,
         service: Option<ServiceId>,
         name: String,

@@ -9,7 +9,7 @@ use minicloud_core::id::ServiceId;
 use minicloud_net::NetError;
 use parking_lot::Mutex;
 
-pub struct SocketBudget(Mutex<Counts>);
+pub(super) struct SocketBudget(Mutex<Counts>);
 
 struct Counts {
     free: usize,
@@ -17,20 +17,20 @@ struct Counts {
 }
 
 /// The right to one socket.
-pub struct Slot {
+pub(super) struct Slot {
     budget: Arc<SocketBudget>,
     service: Option<ServiceId>,
 }
 
 impl SocketBudget {
-    pub fn new(sockets_max: usize) -> Arc<SocketBudget> {
+    pub(super) fn new(sockets_max: usize) -> Arc<SocketBudget> {
         Arc::new(SocketBudget(Mutex::new(Counts {
             free: sockets_max,
             by_service: HashMap::new(),
         })))
     }
 
-    pub fn take(self: &Arc<Self>, service: Option<ServiceId>) -> Result<Slot, NetError> {
+    pub(super) fn take(self: &Arc<Self>, service: Option<ServiceId>) -> Result<Slot, NetError> {
         let mut counts = self.0.lock();
         let taken = counts.by_service.get(&service).copied().unwrap_or(0);
         if taken >= counts.free {

@@ -14,7 +14,11 @@ use super::socket_budget::Slot;
 use crate::limits::{CLIENT_KEEP_ALIVE, EGRESS_BUFFER_BYTES_MIN, EGRESS_CONNECT_TIMEOUT};
 
 /// Returns when the connection is open. Its data is then copied in the background.
-pub async fn connect(permit: EgressPermit, connection: Connection, slot: Slot) -> io::Result<()> {
+pub(super) async fn connect(
+    permit: EgressPermit,
+    connection: Connection,
+    slot: Slot,
+) -> io::Result<()> {
     let socket = socket(permit.remote(), connection.writer.capacity_bytes())?;
     let stream = timeout(EGRESS_CONNECT_TIMEOUT, socket.connect(permit.remote())).await??;
     debug!("connected");

@@ -25,7 +25,11 @@ struct Flow {
     _slot: Slot,
 }
 
-pub fn open(remote: SocketAddr, receiver: FlowReceiver, slot: Slot) -> io::Result<FlowSender> {
+pub(super) fn open(
+    remote: SocketAddr,
+    receiver: FlowReceiver,
+    slot: Slot,
+) -> io::Result<FlowSender> {
     let socket = Socket::new(Domain::for_address(remote), Type::DGRAM, None)?;
     socket.set_nonblocking(true)?;
     socket.connect(&remote.into())?;

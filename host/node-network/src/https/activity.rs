@@ -7,7 +7,7 @@ use tokio::time::{Instant, sleep_until};
 
 /// Clones share the state.
 #[derive(Clone)]
-pub struct Activity(Arc<Mutex<State>>);
+pub(super) struct Activity(Arc<Mutex<State>>);
 
 struct State {
     /// The number of [`InUse`] values.
@@ -17,10 +17,10 @@ struct State {
 }
 
 /// Keeps a connection in use until it is dropped.
-pub struct InUse(Activity);
+pub(super) struct InUse(Activity);
 
 impl Activity {
-    pub fn new() -> Activity {
+    pub(super) fn new() -> Activity {
         Activity(Arc::new(Mutex::new(State {
             in_use: 0,
             idle_since: Instant::now(),
@@ -28,22 +28,22 @@ impl Activity {
         })))
     }
 
-    pub fn begin_request(&self) -> InUse {
+    pub(super) fn begin_request(&self) -> InUse {
         self.0.lock().has_had_request = true;
         self.in_use()
     }
 
-    pub fn in_use(&self) -> InUse {
+    pub(super) fn in_use(&self) -> InUse {
         self.0.lock().in_use += 1;
         InUse(self.clone())
     }
 
-    pub fn has_had_request(&self) -> bool {
+    pub(super) fn has_had_request(&self) -> bool {
         self.0.lock().has_had_request
     }
 
     /// Returns when the connection has been idle for this long. Requests do not touch the timer.
-    pub async fn has_been_idle(&self, timeout: Duration) {
+    pub(super) async fn has_been_idle(&self, timeout: Duration) {
         loop {
             let deadline = self.last_use() + timeout;
             if deadline <= Instant::now() {

@@ -1,3 +1,3 @@
 //! The bodies that arrive from clients and tasks.
-pub mod source;
-pub mod upload;
+pub(super) mod source;
+pub(super) mod upload;

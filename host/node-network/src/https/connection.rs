@@ -1,8 +1,8 @@
 //! Serves the connection of one client: TLS, HTTP/1 or HTTP/2, and an upgraded protocol such as WebSocket.
-pub mod arrival;
-pub mod handshake;
+pub(super) mod arrival;
+pub(super) mod handshake;
 mod proxy_protocol;
-pub mod tasks;
+pub(super) mod tasks;
 mod transport;
 
 use std::convert::Infallible;

@@ -1,8 +1,8 @@
 //! Keeps one client from taking the memory, the threads or the tasks that all clients share.
-pub mod budget;
-pub mod connect_queue;
-pub mod fair_read;
-pub mod rate_limit;
-pub mod share;
-pub mod turns;
-pub mod window;
+pub(super) mod budget;
+pub(super) mod connect_queue;
+pub(super) mod fair_read;
+pub(super) mod rate_limit;
+pub(super) mod share;
+pub(super) mod turns;
+pub(super) mod window;

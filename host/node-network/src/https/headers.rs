@@ -6,16 +6,16 @@ use http::header::{
 };
 use http::{HeaderMap, HeaderName, HeaderValue};
 
-pub const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
+pub(super) const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 const FORWARDED_HOST: HeaderName = HeaderName::from_static("x-forwarded-host");
-pub const FORWARDED_PREFIX: HeaderName = HeaderName::from_static("x-forwarded-prefix");
-pub const FORWARDED_PROTO: HeaderName = HeaderName::from_static("x-forwarded-proto");
+pub(super) const FORWARDED_PREFIX: HeaderName = HeaderName::from_static("x-forwarded-prefix");
+pub(super) const FORWARDED_PROTO: HeaderName = HeaderName::from_static("x-forwarded-proto");
 
 /// The cookie with the session of a visitor. No task gets a cookie whose name starts like this.
 pub const GATE_COOKIE: &str = "__Host-minicloud";
 
 /// Turns the headers of a client into those for a task.
-pub fn forward(headers: &mut HeaderMap, address: &HeaderValue, authority: HeaderValue) {
+pub(super) fn forward(headers: &mut HeaderMap, address: &HeaderValue, authority: HeaderValue) {
     let accepts_trailers = has_token(headers, &TE, "trailers");
     remove_hop_by_hop(headers);
 
@@ -33,17 +33,17 @@ pub fn forward(headers: &mut HeaderMap, address: &HeaderValue, authority: Header
     headers.insert(FORWARDED_PROTO, HeaderValue::from_static("https"));
 }
 
-pub fn address(address: IpAddr) -> HeaderValue {
+pub(super) fn address(address: IpAddr) -> HeaderValue {
     HeaderValue::try_from(address.to_string()).expect("an address is a header value")
 }
 
 /// Removes the headers that only a node may set.
-pub fn remove_claims(headers: &mut HeaderMap) {
+pub(super) fn remove_claims(headers: &mut HeaderMap) {
     remove_all(headers, |name| name == HOST || claims_origin(name.as_str()));
 }
 
 /// Removes the headers that concern only one connection (RFC 9110, section 7.6.1).
-pub fn remove_hop_by_hop(headers: &mut HeaderMap) {
+pub(super) fn remove_hop_by_hop(headers: &mut HeaderMap) {
     if headers.contains_key(TRANSFER_ENCODING) {
         headers.remove(CONTENT_LENGTH);
     }
@@ -69,7 +69,7 @@ pub fn remove_hop_by_hop(headers: &mut HeaderMap) {
 
 /// Returns the protocol to which an HTTP/1 connection is to switch. With HTTP or TLS in a tunnel, a client
 /// could send requests that no node has checked.
-pub fn upgrade(headers: &HeaderMap) -> Option<HeaderValue> {
+pub(super) fn upgrade(headers: &HeaderMap) -> Option<HeaderValue> {
     let protocol = headers
         .get(UPGRADE)
         .filter(|value| value.to_str().is_ok())?;
@@ -82,20 +82,20 @@ pub fn upgrade(headers: &HeaderMap) -> Option<HeaderValue> {
     (has_token(headers, &CONNECTION, "upgrade") && !carries_http).then(|| protocol.clone())
 }
 
-pub fn set_upgrade(headers: &mut HeaderMap, protocol: HeaderValue) {
+pub(super) fn set_upgrade(headers: &mut HeaderMap, protocol: HeaderValue) {
     headers.insert(CONNECTION, HeaderValue::from_static("upgrade"));
     headers.insert(UPGRADE, protocol);
 }
 
 /// gRPC-Web does not count, because it needs no HTTP/2.
-pub fn is_grpc(headers: &HeaderMap) -> bool {
+pub(super) fn is_grpc(headers: &HeaderMap) -> bool {
     let rest = headers
         .get(CONTENT_TYPE)
         .and_then(|value| value.as_bytes().strip_prefix(b"application/grpc"));
     matches!(rest, Some([] | [b'+' | b';', ..]))
 }
 
-pub fn bytes(headers: &HeaderMap) -> usize {
+pub(super) fn bytes(headers: &HeaderMap) -> usize {
     headers
         .iter()
         .map(|(name, value)| name.as_str().len() + value.len())
@@ -155,7 +155,7 @@ pub fn cookie_values<'a>(request: &'a HeaderMap, name: &str) -> impl Iterator<It
     })
 }
 
-pub fn remove_all(headers: &mut HeaderMap, matches: impl Fn(&HeaderName) -> bool) {
+pub(super) fn remove_all(headers: &mut HeaderMap, matches: impl Fn(&HeaderName) -> bool) {
     let names: Vec<HeaderName> = headers
         .keys()
         .filter(|name| matches(name))
@@ -166,11 +166,11 @@ pub fn remove_all(headers: &mut HeaderMap, matches: impl Fn(&HeaderName) -> bool
     }
 }
 
-pub fn has_token(headers: &HeaderMap, name: &HeaderName, wanted: &str) -> bool {
+pub(super) fn has_token(headers: &HeaderMap, name: &HeaderName, wanted: &str) -> bool {
     tokens(headers, name).any(|token| token.eq_ignore_ascii_case(wanted))
 }
 
-pub fn tokens<'a>(
+pub(super) fn tokens<'a>(
     headers: &'a HeaderMap,
     name: &HeaderName,
 ) -> impl Iterator<Item = &'a str> + use<'a> {

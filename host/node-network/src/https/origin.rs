@@ -14,12 +14,12 @@ use crate::limits::{
 
 /// The address of a task is virtual, so the ranges of proxies do not apply to it. Neither does the rate limit.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Side {
+pub(super) enum Side {
     Outside,
     Task,
 }
 
-pub struct Origin {
+pub(super) struct Origin {
     /// The peer, or the address that it has named with the PROXY protocol.
     pub address: IpAddr,
     pub side: Side,
@@ -29,14 +29,14 @@ pub struct Origin {
 
 /// Lets strangers cause a warning only once in a while.
 #[derive(Default)]
-pub struct WarningLimit(Mutex<Option<Instant>>);
+pub(super) struct WarningLimit(Mutex<Option<Instant>>);
 
 impl Origin {
-    pub fn is_task(&self) -> bool {
+    pub(super) fn is_task(&self) -> bool {
         self.side == Side::Task
     }
 
-    pub fn is_trusted_proxy(&self, settings: &RouteClients) -> bool {
+    pub(super) fn is_trusted_proxy(&self, settings: &RouteClients) -> bool {
         self.side == Side::Outside && settings.trusts(self.address)
     }
 
@@ -73,7 +73,7 @@ impl Origin {
 }
 
 impl WarningLimit {
-    pub fn allows(&self) -> bool {
+    pub(super) fn allows(&self) -> bool {
         let mut warned_at = self.0.lock();
         let is_due = warned_at.is_none_or(|at| at.elapsed() >= HTTPS_WARNING_INTERVAL);
         if is_due {

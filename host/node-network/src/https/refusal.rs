@@ -5,7 +5,7 @@ use http::StatusCode;
 use minicloud_net::monitor::Cause;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Refusal {
+pub(super) enum Refusal {
     InvalidHost,
     InvalidPath,
     HeadTooLarge,
@@ -24,7 +24,7 @@ pub enum Refusal {
 
 impl Refusal {
     /// Returns the cause and the detail for the monitor, unless the status of the response says all.
-    pub fn cause(self) -> Option<(Cause, &'static str)> {
+    pub(super) fn cause(self) -> Option<(Cause, &'static str)> {
         Some(match self {
             Refusal::InvalidHost
             | Refusal::InvalidPath
@@ -42,7 +42,7 @@ impl Refusal {
         })
     }
 
-    pub fn status_and_reason(self) -> (StatusCode, &'static str) {
+    pub(super) fn status_and_reason(self) -> (StatusCode, &'static str) {
         match self {
             Refusal::InvalidHost => (StatusCode::BAD_REQUEST, "invalid Host header"),
             Refusal::InvalidPath => (StatusCode::BAD_REQUEST, "invalid path"),

@@ -1,5 +1,5 @@
 //! Admits one request, and reports it to the monitor. `forward` passes it to a task. Without TLS, it gets a redirect.
-pub mod dashboard;
+pub(super) mod dashboard;
 mod forward;
 mod sticky;
 mod tunnel;

@@ -1,7 +1,7 @@
 //! Applies the rules of a route to a request: its addresses, its passwords and its redirect.
-pub mod forwarded;
-pub mod gate;
-pub mod passwords;
+pub(super) mod forwarded;
+pub(super) mod gate;
+pub(super) mod passwords;
 
 use std::net::IpAddr;
 

@@ -8,7 +8,7 @@ use percent_encoding::percent_decode_str;
 
 use crate::https::refusal::Refusal;
 
-pub struct Target {
+pub(super) struct Target {
     /// As the client wrote it.
     pub authority: Authority,
     /// In lower case, without a port or a trailing dot.
@@ -17,7 +17,7 @@ pub struct Target {
 }
 
 impl Target {
-    pub fn of(head: &Parts) -> Result<Target, Refusal> {
+    pub(super) fn of(head: &Parts) -> Result<Target, Refusal> {
         let authority = authority(head).ok_or(Refusal::InvalidHost)?;
         let host = authority.host();
         let host = host.strip_suffix('.').unwrap_or(host).to_ascii_lowercase();
@@ -38,7 +38,7 @@ impl Target {
     }
 
     /// Removes the start of the path, and returns it as the value of a header.
-    pub fn strip(&mut self, prefix: &str) -> Result<HeaderValue, Refusal> {
+    pub(super) fn strip(&mut self, prefix: &str) -> Result<HeaderValue, Refusal> {
         let rest = self.path.as_str().strip_prefix(prefix);
         let rest = rest.ok_or(Refusal::InvalidPath)?;
 
@@ -49,13 +49,13 @@ impl Target {
     }
 
     /// Whether some server would take a segment of the path for `..`.
-    pub fn has_parent_segment(&self) -> bool {
+    pub(super) fn has_parent_segment(&self) -> bool {
         let path = percent_decode_str(self.path.path()).decode_utf8_lossy();
         path.split(['/', '\\', ';']).any(|segment| segment == "..")
     }
 
     /// Returns the path as a lenient server would read it, or `None` if all servers read it alike.
-    pub fn lenient_path(&self) -> Option<String> {
+    pub(super) fn lenient_path(&self) -> Option<String> {
         let path = self.path.path();
         if !path.contains(['%', '\\', ';']) && !path.contains("//") && !path.contains("/.") {
             return None;
@@ -74,12 +74,12 @@ impl Target {
 
     /// Returns the same address with HTTPS. `ports` are those of this node. A client that has used another
     /// port is behind a router, which probably forwards the standard ports.
-    pub fn https_url(&self, ports: RoutePorts) -> String {
+    pub(super) fn https_url(&self, ports: RoutePorts) -> String {
         self.https_url_at(&self.host, ports)
     }
 
     /// Returns the same with another host.
-    pub fn https_url_at(&self, host: &str, ports: RoutePorts) -> String {
+    pub(super) fn https_url_at(&self, host: &str, ports: RoutePorts) -> String {
         let path = &self.path;
         let used = self
             .authority

@@ -5,11 +5,11 @@
 //!
 //! Such a request also goes to a second task if the node of the first one is silent (see `liveness`). That
 //! node may only be stalled, so the first attempt continues, and the first response wins.
-pub mod download;
+pub(super) mod download;
 mod error;
 mod link;
-pub mod liveness;
-pub mod pool;
+pub(super) mod liveness;
+pub(super) mod pool;
 mod task_stream;
 
 use std::convert::Infallible;
@@ -66,7 +66,7 @@ struct Failure {
 
 impl<'a> Upstream<'a> {
     /// Logs the cause of a refusal.
-    pub fn send(
+    pub(super) fn send(
         self,
         request: Request<Upload>,
     ) -> impl Future<Output = Result<Response<Download>, Refusal>> {

@@ -10,7 +10,7 @@ use crate::limits::{INGRESS_BACKLOG, INGRESS_UDP_QUEUE_BYTES};
 
 /// Listens for TCP connections to `address`. If it is unspecified, this means every IPv4 and IPv6
 /// address.
-pub fn tcp(address: SocketAddr) -> io::Result<Vec<TcpListener>> {
+pub(super) fn tcp(address: SocketAddr) -> io::Result<Vec<TcpListener>> {
     each_family(address, |address| {
         let socket = socket(address, Type::STREAM, Protocol::TCP)?;
         // Connections of a port that was just closed may still be in TIME_WAIT.
@@ -23,7 +23,7 @@ pub fn tcp(address: SocketAddr) -> io::Result<Vec<TcpListener>> {
 
 /// Receives UDP datagrams for `address`. If it is unspecified, this means every IPv4 and IPv6
 /// address.
-pub fn udp(address: SocketAddr) -> io::Result<Vec<ClientSocket>> {
+pub(super) fn udp(address: SocketAddr) -> io::Result<Vec<ClientSocket>> {
     each_family(address, |address| {
         let socket = socket(address, Type::DGRAM, Protocol::UDP)?;
         // The system may choose a smaller size. Then more datagrams are lost under load.
@@ -78,7 +78,7 @@ fn is_ipv6_unavailable(error: &io::Error) -> bool {
 }
 
 /// Explains an error in one line, with what the user can do.
-pub fn explain(error: &io::Error) -> String {
+pub(super) fn explain(error: &io::Error) -> String {
     match error.kind() {
         io::ErrorKind::AddrInUse => {
             "another program listens there; stop it, or publish another port".to_owned()

@@ -10,7 +10,7 @@ use minicloud_core::view::NodeView;
 
 /// An address and protocol to listen on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Listen {
+pub(super) struct Listen {
     pub address: SocketAddr,
     pub protocol: Protocol,
 }
@@ -27,7 +27,7 @@ impl fmt::Display for Listen {
 
 /// The target of the connections and datagrams that arrive at a port.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Target {
+pub(super) struct Target {
     pub service: ServiceId,
     /// The only task that the port leads to, or `None` for any task of the service.
     pub task: Option<TaskId>,
@@ -35,7 +35,11 @@ pub struct Target {
 }
 
 /// Returns the ports that a node with this view has to listen on, with their targets.
-pub fn ports(view: &NodeView, address: IpAddr, port_offset: u16) -> BTreeMap<Listen, Target> {
+pub(super) fn ports(
+    view: &NodeView,
+    address: IpAddr,
+    port_offset: u16,
+) -> BTreeMap<Listen, Target> {
     let mut wanted = BTreeMap::new();
     let mut add = |port: &PublishedPort, target: Target| {
         // The number is 0 until the cluster has chosen one.
@@ -81,7 +85,11 @@ pub fn ports(view: &NodeView, address: IpAddr, port_offset: u16) -> BTreeMap<Lis
 }
 
 /// Returns the ports that a node with this view also opens on loopback, if they are free there.
-pub fn on_loopback(view: &NodeView, address: IpAddr, port_offset: u16) -> BTreeMap<Listen, Target> {
+pub(super) fn on_loopback(
+    view: &NodeView,
+    address: IpAddr,
+    port_offset: u16,
+) -> BTreeMap<Listen, Target> {
     if address.is_loopback() || address.is_unspecified() {
         return BTreeMap::new();
     }

@@ -37,7 +37,7 @@ impl RouteStatus {
 }
 
 #[derive(Default)]
-pub struct RouteListeners {
+pub(super) struct RouteListeners {
     http: Option<Listener>,
     https: Option<Listener>,
     logged: Vec<String>,
@@ -62,7 +62,7 @@ struct Site<'a> {
 }
 
 impl RouteListeners {
-    pub fn reconcile(
+    pub(super) fn reconcile(
         &mut self,
         view: &NodeView,
         options: &IngressOptions,

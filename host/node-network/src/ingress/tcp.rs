@@ -27,10 +27,10 @@ use crate::limits::ACCEPT_RETRY_DELAY;
 use crate::overlay::pump::pump;
 
 /// Takes each accepted socket, with the address of its client.
-pub type Handler = Arc<dyn Fn(TcpSocket, SocketAddr) + Send + Sync>;
+pub(super) type Handler = Arc<dyn Fn(TcpSocket, SocketAddr) + Send + Sync>;
 
 /// An open port. Dropping it closes the port, but not its connections.
-pub struct TcpPort {
+pub(super) struct TcpPort {
     /// The acceptors do not own these, so the port closes without waiting for their thread.
     _listeners: Vec<Arc<TcpListener>>,
     _accepting: JoinSet<()>,
@@ -38,7 +38,7 @@ pub struct TcpPort {
 
 impl TcpPort {
     /// The port accepts connections on `accepting_runtime`.
-    pub fn open(
+    pub(super) fn open(
         address: SocketAddr,
         handler: &Handler,
         connections: &ClientLimit,
@@ -120,7 +120,7 @@ impl Acceptor {
 
 /// Returns the handler of a published port. The current runtime serves the connections that no task takes
 /// at once.
-pub fn to_tasks(target: watch::Receiver<Target>, switch: Switch) -> Handler {
+pub(super) fn to_tasks(target: watch::Receiver<Target>, switch: Switch) -> Handler {
     let node = Handle::current();
     Arc::new(move |socket, client| {
         let revoked = socket.revoked();

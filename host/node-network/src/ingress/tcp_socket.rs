@@ -19,7 +19,7 @@ use tokio::time::{Sleep, sleep};
 
 use crate::limits::{CLIENT_END_CHECK_INTERVAL, CLIENT_KEEP_ALIVE, CLIENT_SMALL_WRITE_BYTES};
 
-pub struct TcpSocket {
+pub(super) struct TcpSocket {
     state: State,
     permit: Permit,
     /// Whether the task has sent anything. Until then, the connection is among the first to be replaced.
@@ -39,7 +39,7 @@ enum State {
 impl TcpSocket {
     /// `stream` must not block. Small writes are sent immediately. Keep-alive probes detect clients that
     /// have disappeared.
-    pub fn new(stream: std::net::TcpStream, permit: Permit) -> TcpSocket {
+    pub(super) fn new(stream: std::net::TcpStream, permit: Permit) -> TcpSocket {
         let _ = stream.set_nodelay(true);
         let keep_alive = TcpKeepalive::new()
             .with_time(CLIENT_KEEP_ALIVE)
@@ -81,7 +81,7 @@ impl TcpSocket {
 }
 
 /// Makes the socket send RST instead of FIN when it is closed.
-pub fn prepare_reset(socket: SockRef<'_>) {
+pub(super) fn prepare_reset(socket: SockRef<'_>) {
     let _ = socket.set_linger(Some(Duration::ZERO));
 }
 

@@ -17,12 +17,12 @@ use super::udp_socket::ClientSocket;
 use crate::limits::{ACCEPT_RETRY_DELAY, INGRESS_UDP_READ_BYTES};
 
 /// An open port. Dropping it closes the port and discards late answers.
-pub struct UdpPort {
+pub(super) struct UdpPort {
     _serving: JoinSet<()>,
 }
 
 impl UdpPort {
-    pub fn open(
+    pub(super) fn open(
         listen: Listen,
         target: watch::Receiver<Target>,
         switch: &Switch,

@@ -13,20 +13,23 @@ use tokio::io::Interest;
 use tokio::net::UdpSocket;
 
 /// The socket of a published UDP port.
-pub struct ClientSocket {
+pub(super) struct ClientSocket {
     socket: UdpSocket,
     /// Set if the socket is bound to every address.
     every_address: Option<UdpSocketState>,
 }
 
 /// The result of one receive: one datagram, or several of the same size from one client.
-pub struct Received {
+pub(super) struct Received {
     bytes: usize,
     stride: usize,
 }
 
 impl Received {
-    pub fn datagrams<'a>(&self, buffer: &'a [u8]) -> impl Iterator<Item = &'a [u8]> + use<'a> {
+    pub(super) fn datagrams<'a>(
+        &self,
+        buffer: &'a [u8],
+    ) -> impl Iterator<Item = &'a [u8]> + use<'a> {
         let bytes = &buffer[..self.bytes.min(buffer.len())];
         // An empty datagram is a datagram, but has no chunks.
         let empty = bytes.is_empty().then_some(bytes);
@@ -35,7 +38,7 @@ impl Received {
 }
 
 impl ClientSocket {
-    pub fn new(socket: UdpSocket) -> io::Result<ClientSocket> {
+    pub(super) fn new(socket: UdpSocket) -> io::Result<ClientSocket> {
         let address = socket.local_addr()?;
         let mut every_address = None;
         if address.ip().is_unspecified() {
@@ -48,13 +51,13 @@ impl ClientSocket {
         })
     }
 
-    pub fn local_address(&self) -> io::Result<SocketAddr> {
+    pub(super) fn local_address(&self) -> io::Result<SocketAddr> {
         self.socket.local_addr()
     }
 
     /// Receives datagrams into the buffer. Cancel safe: datagrams that were not received stay with
     /// the operating system.
-    pub async fn receive(&self, buffer: &mut [u8]) -> io::Result<(UdpClient, Received)> {
+    pub(super) async fn receive(&self, buffer: &mut [u8]) -> io::Result<(UdpClient, Received)> {
         let Some(state) = &self.every_address else {
             let (bytes, address) = self.socket.recv_from(buffer).await?;
             let client = UdpClient {
@@ -90,7 +93,7 @@ impl ClientSocket {
         Ok((client, received))
     }
 
-    pub async fn send(&self, client: UdpClient, payload: &[u8]) -> io::Result<()> {
+    pub(super) async fn send(&self, client: UdpClient, payload: &[u8]) -> io::Result<()> {
         let Some(state) = &self.every_address else {
             return self.socket.send_to(payload, client.address).await.map(drop);
         };

@@ -3,14 +3,14 @@
 //! Each message starts with four bytes: its kind, and a number of bytes in big-endian order.
 
 /// The size of the start of a message.
-pub const HEAD_BYTES: usize = 4;
+pub(super) const HEAD_BYTES: usize = 4;
 
 const DATA: u8 = 0;
 const CREDIT: u8 = 1;
 const END: u8 = 2;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Message {
+pub(super) enum Message {
     /// This many bytes of the connection follow.
     Data(usize),
     /// The peer may send this many more bytes of data.
@@ -23,7 +23,7 @@ pub enum Message {
 const _: () = assert!(minicloud_net::limits::PIPE_BYTES_MAX < 1 << 24);
 
 impl Message {
-    pub fn encode(self) -> [u8; HEAD_BYTES] {
+    pub(super) fn encode(self) -> [u8; HEAD_BYTES] {
         let (kind, bytes) = match self {
             Message::Data(bytes) => (DATA, bytes),
             Message::Credit(bytes) => (CREDIT, bytes),
@@ -34,7 +34,7 @@ impl Message {
     }
 
     /// Returns `None` if the kind is unknown.
-    pub fn decode([kind, high, middle, low]: [u8; HEAD_BYTES]) -> Option<Message> {
+    pub(super) fn decode([kind, high, middle, low]: [u8; HEAD_BYTES]) -> Option<Message> {
         let bytes = u32::from_be_bytes([0, high, middle, low]) as usize;
         match kind {
             DATA => Some(Message::Data(bytes)),

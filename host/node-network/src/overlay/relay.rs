@@ -21,7 +21,7 @@ const CHUNK_BYTES_MAX: usize = 32 << 10;
 
 /// The data that came directly after the header of the connection, and not in a message.
 #[derive(Clone, Copy)]
-pub enum FirstBytes {
+pub(super) enum FirstBytes {
     /// This node has sent so many bytes.
     Sent(usize),
     /// So many bytes are next in the stream.
@@ -30,7 +30,7 @@ pub enum FirstBytes {
 
 /// Carries data until both directions have ended, or one end resets the connection. The pipes of
 /// `connection` must be empty in the direction of the task, and as large as those on the other node.
-pub async fn relay(stream: BoxStream, connection: Connection, first: FirstBytes) {
+pub(super) async fn relay(stream: BoxStream, connection: Connection, first: FirstBytes) {
     let mut relay = Relay::new(stream, connection, first);
     match poll_fn(|cx| relay.poll(cx)).await {
         Ok(()) => drop(relay.stream.shutdown().await),

@@ -12,7 +12,7 @@ const UNREACHABLE: u8 = 2;
 const ACCEPTED: u8 = 3;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Reply {
+pub(super) enum Reply {
     /// Each direction can hold so many unread bytes, and starts with as much credit.
     Accepted {
         capacity_bytes: usize,
@@ -24,7 +24,7 @@ pub enum Reply {
 }
 
 impl Reply {
-    pub async fn write(self, stream: &mut BoxStream) -> io::Result<()> {
+    pub(super) async fn write(self, stream: &mut BoxStream) -> io::Result<()> {
         match self {
             Reply::Accepted { capacity_bytes } => {
                 let [a, b, c, d] = (capacity_bytes as u32).to_be_bytes();
@@ -36,7 +36,7 @@ impl Reply {
         }
     }
 
-    pub async fn read(stream: &mut BoxStream) -> io::Result<Reply> {
+    pub(super) async fn read(stream: &mut BoxStream) -> io::Result<Reply> {
         let invalid = |what: String| Err(io::Error::new(io::ErrorKind::InvalidData, what));
         match stream.read_u8().await? {
             ACCEPTED => match stream.read_u32().await? as usize {

@@ -34,7 +34,7 @@ pub(super) struct Target {
 }
 
 impl Source {
-    pub fn of_stream(node: NodeId, header: &StreamHeader) -> Source {
+    pub(super) fn of_stream(node: NodeId, header: &StreamHeader) -> Source {
         let target = Target {
             task: header.task,
             port: header.destination.port(),
@@ -48,7 +48,7 @@ impl Source {
         }
     }
 
-    pub fn of_datagram(node: NodeId, header: &DatagramHeader) -> Source {
+    pub(super) fn of_datagram(node: NodeId, header: &DatagramHeader) -> Source {
         let target = Target {
             task: header.task,
             port: header.destination.port(),
@@ -65,7 +65,7 @@ impl Source {
 
     /// Whether the source is valid now, or becomes valid within [`SOURCE_WAIT`]. The other node can
     /// start a task before this node has the view that contains the task.
-    pub async fn becomes_valid(self, mut views: watch::Receiver<Arc<NodeView>>) -> bool {
+    pub(super) async fn becomes_valid(self, mut views: watch::Receiver<Arc<NodeView>>) -> bool {
         let valid = views.wait_for(|view| self.is_valid(view));
         if let Ok(Ok(_)) = timeout(SOURCE_WAIT, valid).await {
             return true;
@@ -75,7 +75,7 @@ impl Source {
         false
     }
 
-    pub fn is_valid(self, view: &NodeView) -> bool {
+    pub(super) fn is_valid(self, view: &NodeView) -> bool {
         let Some(network) = view.routes.networks.get(&self.network) else {
             return false;
         };

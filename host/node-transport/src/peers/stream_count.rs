@@ -10,10 +10,10 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use crate::limits::TASK_STREAMS_PER_LINK_MAX;
 use crate::{BoxStream, ByteStream};
 
-pub struct StreamCount(Arc<Semaphore>);
+pub(super) struct StreamCount(Arc<Semaphore>);
 
 /// The room for one stream on a link.
-pub struct StreamPermit {
+pub(super) struct StreamPermit {
     _permit: OwnedSemaphorePermit,
 }
 
@@ -30,7 +30,7 @@ impl Default for StreamCount {
 
 impl StreamCount {
     /// Returns `None` if the link is full.
-    pub fn add(&self) -> Option<StreamPermit> {
+    pub(super) fn add(&self) -> Option<StreamPermit> {
         let permit = self.0.clone().try_acquire_owned().ok()?;
         Some(StreamPermit { _permit: permit })
     }
@@ -38,7 +38,7 @@ impl StreamCount {
 
 impl StreamPermit {
     /// Keeps the permit until the stream is dropped.
-    pub fn attach(self, stream: BoxStream) -> BoxStream {
+    pub(super) fn attach(self, stream: BoxStream) -> BoxStream {
         Box::new(CountedStream {
             stream,
             _permit: self,

@@ -28,7 +28,7 @@ struct Signal {
 }
 
 impl DrainingDriver {
-    pub fn new(driver: Driver) -> DrainingDriver {
+    pub(super) fn new(driver: Driver) -> DrainingDriver {
         let signal = Arc::new(Signal::default());
         let waker = signal.clone().into();
         DrainingDriver {

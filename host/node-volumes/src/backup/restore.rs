@@ -42,7 +42,7 @@ pub(super) enum Until {
 }
 
 /// Without a time, this restores all that the bucket has. The caller must be a blocking thread of Tokio.
-pub fn restore(
+pub(crate) fn restore(
     bucket: &Bucket,
     stages: &Stages,
     at: Option<Timestamp>,

@@ -30,7 +30,7 @@ const TOO_MANY_FILES_DELAY: Duration = Duration::from_secs(3_600);
 /// The kind of the errors that only a take-over ends.
 const NOT_OWNER: io::ErrorKind = io::ErrorKind::AddrInUse;
 
-pub struct Upload {
+pub(crate) struct Upload {
     lead: Arc<Lead>,
     settings: Arc<ContinuousBackup>,
     /// Returns the size limit of the volume.
@@ -50,7 +50,7 @@ pub struct Upload {
 }
 
 impl Upload {
-    pub fn new(
+    pub(crate) fn new(
         lead: Arc<Lead>,
         settings: Arc<ContinuousBackup>,
         size_bytes: impl Fn() -> Option<u64> + Send + Sync + 'static,
@@ -69,7 +69,7 @@ impl Upload {
         })
     }
 
-    pub fn progress(&self) -> BackupProgress {
+    pub(crate) fn progress(&self) -> BackupProgress {
         let mut progress = self.progress.borrow().clone();
         if let Some(problem) = self.key_problem.lock().clone() {
             progress.saved_at_ms = None;
@@ -79,7 +79,7 @@ impl Upload {
     }
 
     /// Waits until the bucket has all changes so far, or has failed.
-    pub async fn flush(&self) {
+    pub(crate) async fn flush(&self) {
         let now = Some(self.lead.host.wall_time());
         let mut progress = self.progress.subscribe();
         self.hurry.notify_one();
@@ -118,7 +118,7 @@ impl Upload {
         self.distrusted.send_replace(Some((run, reason)));
     }
 
-    pub async fn run(self: Arc<Self>) {
+    pub(crate) async fn run(self: Arc<Self>) {
         let mut backoff = Backoff::new(Duration::from_secs(1), SCAN_RETRY_DELAY);
         loop {
             let began = Instant::now();

@@ -19,7 +19,7 @@ use crate::record::{FileId, Kind, Place, ROOT, Record, Times, invalid};
 use crate::tree::{Node, Step, Tree};
 
 /// Leaves out what a task cannot create, such as sockets.
-pub fn scan(top: &Path) -> io::Result<(Tree, Inodes)> {
+pub(super) fn scan(top: &Path) -> io::Result<(Tree, Inodes)> {
     let mut folder = File::open(top)?;
     let root = status_of_file(&folder)?;
     let (mut tree, mut inodes) = (Tree::default(), Inodes::from([(root.inode, ROOT)]));
@@ -75,7 +75,11 @@ fn add_entries(
 }
 
 /// Creates the folder `top` durably. `data` returns the file that has the content of an id.
-pub fn build(top: &Path, tree: &Tree, data: impl Fn(FileId) -> PathBuf) -> io::Result<Inodes> {
+pub(super) fn build(
+    top: &Path,
+    tree: &Tree,
+    data: impl Fn(FileId) -> PathBuf,
+) -> io::Result<Inodes> {
     fs::create_dir(top)?;
     let mut folder = File::open(top)?;
     let mut inodes = Inodes::from([(status_of_file(&folder)?.inode, ROOT)]);
@@ -145,7 +149,7 @@ fn link_file(folder: &File, name: &[u8], data: &Path, node: &Node) -> io::Result
 }
 
 /// Returns the open parent of a path, and its last name.
-pub fn locate<'a>(top: &Path, path: &'a [Blob]) -> io::Result<(File, &'a [u8])> {
+pub(super) fn locate<'a>(top: &Path, path: &'a [Blob]) -> io::Result<(File, &'a [u8])> {
     let mut folder = File::open(top)?;
     let Some((last, parents)) = path.split_last() else {
         return Ok((folder, b"."));
@@ -157,7 +161,7 @@ pub fn locate<'a>(top: &Path, path: &'a [Blob]) -> io::Result<(File, &'a [u8])> 
 }
 
 /// Returns `None` for a type that a volume does not copy.
-pub fn status(folder: &File, name: &[u8]) -> io::Result<Option<Status>> {
+pub(super) fn status(folder: &File, name: &[u8]) -> io::Result<Option<Status>> {
     let found = statat(folder, name, AtFlags::SYMLINK_NOFOLLOW)?;
     let kind = match FileType::from_raw_mode(found.st_mode) {
         FileType::RegularFile => Kind::File,
@@ -168,7 +172,7 @@ pub fn status(folder: &File, name: &[u8]) -> io::Result<Option<Status>> {
     Ok(Some(Status::new(&found, kind)))
 }
 
-pub fn status_of_file(file: &File) -> io::Result<Status> {
+pub(crate) fn status_of_file(file: &File) -> io::Result<Status> {
     let found = fstat(file)?;
     let kind = match FileType::from_raw_mode(found.st_mode) {
         FileType::Directory => Kind::Folder,
@@ -198,7 +202,7 @@ impl Status {
     }
 
     /// The records that create such an entry, without the content of a file.
-    pub fn records(self, at: Place, id: FileId) -> Vec<Record> {
+    pub(crate) fn records(self, at: Place, id: FileId) -> Vec<Record> {
         let (kind, mode, length, times) = (self.kind, self.mode, self.length, self.times);
         let mut records = vec![
             Record::Create { at, id, kind, mode },
@@ -211,7 +215,7 @@ impl Status {
     }
 }
 
-pub fn sync_file_system(file: &File) -> io::Result<()> {
+pub(super) fn sync_file_system(file: &File) -> io::Result<()> {
     rustix::fs::syncfs(file).map_err(invalid)
 }
 
@@ -220,7 +224,7 @@ fn set_times(folder: &File, name: &[u8], node: &Node) -> io::Result<()> {
     Ok(utimensat(folder, name, &times, AtFlags::SYMLINK_NOFOLLOW)?)
 }
 
-pub fn timestamps(times: Times) -> Timestamps {
+pub(super) fn timestamps(times: Times) -> Timestamps {
     let time = |(tv_sec, nanos): (i64, u32)| Timespec {
         tv_sec,
         tv_nsec: nanos.into(),

@@ -34,7 +34,7 @@ const STATE: &str = "state";
 /// A new folder has this name until it is complete.
 const NEW_FOLDER: &str = "folder";
 
-pub struct RealDisk {
+pub(crate) struct RealDisk {
     volumes: PathBuf,
     folder: PathBuf,
     store: PathBuf,
@@ -44,7 +44,7 @@ pub struct RealDisk {
 }
 
 impl RealDisk {
-    pub fn new(volumes: &Path, volume: VolumeId, has_space: fn(&File) -> bool) -> RealDisk {
+    pub(crate) fn new(volumes: &Path, volume: VolumeId, has_space: fn(&File) -> bool) -> RealDisk {
         RealDisk {
             volumes: volumes.to_owned(),
             folder: volumes.join(volume.to_string()),
@@ -55,7 +55,7 @@ impl RealDisk {
     }
 
     /// A disk whose files are all inside `stage`.
-    pub fn for_stage(stage: &Path, folder: PathBuf) -> RealDisk {
+    pub(crate) fn for_stage(stage: &Path, folder: PathBuf) -> RealDisk {
         RealDisk {
             volumes: stage.to_owned(),
             folder,
@@ -83,7 +83,7 @@ impl RealDisk {
         self.volume.inspect(|volume| self.used().add(*volume));
     }
 
-    pub fn create_store(&self) -> io::Result<()> {
+    pub(crate) fn create_store(&self) -> io::Result<()> {
         if !self.store.try_exists()? {
             disk::create_dir(&self.store).map_err(cause)?;
             for folder in self.store.ancestors().skip(1).take(2) {

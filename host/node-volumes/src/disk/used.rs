@@ -11,36 +11,36 @@ use tracing::warn;
 
 use super::real::{if_exists, sync_folder};
 
-pub struct UsedVolumes {
+pub(crate) struct UsedVolumes {
     volumes: PathBuf,
     list: PathBuf,
 }
 
 impl UsedVolumes {
-    pub fn beside(volumes: &Path) -> UsedVolumes {
+    pub(crate) fn beside(volumes: &Path) -> UsedVolumes {
         UsedVolumes {
             volumes: volumes.to_owned(),
             list: volumes.with_extension("used"),
         }
     }
 
-    pub fn contains(&self, volume: VolumeId) -> io::Result<bool> {
+    pub(crate) fn contains(&self, volume: VolumeId) -> io::Result<bool> {
         self.path(volume).try_exists()
     }
 
     /// The folder of the volume must be durable. A full disk must not stop its task, so this only logs a failure.
-    pub fn add(&self, volume: VolumeId) {
+    pub(crate) fn add(&self, volume: VolumeId) {
         self.add_all(&[volume]);
     }
 
     /// Adds the volumes that have a folder, such as those of an older version or of a restored backup.
-    pub fn add_existing(&self) {
+    pub(crate) fn add_existing(&self) {
         let entries = fs::read_dir(&self.volumes).into_iter().flatten().flatten();
         let volumes = entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
         self.add_all(&Vec::from_iter(volumes));
     }
 
-    pub fn remove(&self, volume: VolumeId) -> io::Result<()> {
+    pub(crate) fn remove(&self, volume: VolumeId) -> io::Result<()> {
         if_exists(fs::remove_file(self.path(volume))).map(drop)
     }
 

@@ -8,7 +8,7 @@ use std::ops::Range;
 use crate::limits::WRITEBACK_BYTES;
 
 /// Does not wait for the disk. The next `fsync` of the task reports any error.
-pub fn start_writeback(file: &File, written: Range<u64>) {
+pub(crate) fn start_writeback(file: &File, written: Range<u64>) {
     let pieces = completed_pieces(written);
     if !pieces.is_empty() {
         start(file, pieces);

@@ -13,14 +13,14 @@ use crate::limits::COPY_MESSAGES_AHEAD_MAX;
 use crate::message::{self, ToFollower};
 use crate::packing::unpack;
 
-pub struct Inbox<'a> {
+pub(super) struct Inbox<'a> {
     /// It keeps a message of which only a part has arrived, and ends after an error.
     incoming: BoxStream<'a, io::Result<ToFollower>>,
     waiting: VecDeque<io::Result<ToFollower>>,
 }
 
 impl<'a> Inbox<'a> {
-    pub fn new(reader: impl AsyncRead + Send + Unpin + 'a) -> Inbox<'a> {
+    pub(super) fn new(reader: impl AsyncRead + Send + Unpin + 'a) -> Inbox<'a> {
         let incoming = try_unfold(reader, |mut reader| async {
             let message = unpack(message::read(&mut reader).await?)?;
             Ok(Some((message, reader)))
@@ -32,7 +32,7 @@ impl<'a> Inbox<'a> {
     }
 
     /// Returns the next message, and the number of the leader's messages that it contains.
-    pub async fn next(&mut self) -> io::Result<(ToFollower, usize)> {
+    pub(super) async fn next(&mut self) -> io::Result<(ToFollower, usize)> {
         let first = match self.waiting.pop_front() {
             None => self.incoming.next().await,
             waiting => waiting,
@@ -50,7 +50,7 @@ impl<'a> Inbox<'a> {
     }
 
     /// Receives messages until the work is complete. An error of the stream waits for its turn, too.
-    pub async fn receive_during<T>(&mut self, work: impl Future<Output = T>) -> T {
+    pub(super) async fn receive_during<T>(&mut self, work: impl Future<Output = T>) -> T {
         let mut work = pin!(work);
         loop {
             let has_room = self.waiting.len() < COPY_MESSAGES_AHEAD_MAX;

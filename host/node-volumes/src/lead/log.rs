@@ -30,7 +30,7 @@ pub(super) struct Queue {
 }
 
 /// What a sender does next.
-pub enum Next {
+pub(crate) enum Next {
     /// Sends entries up to this position.
     Send(ToFollower, u64),
     /// There are entries, but more may follow soon.
@@ -100,7 +100,7 @@ impl State {
 
 impl Lead {
     /// Blocks while the queue is full. Fails if this copy no longer leads, or if the task has ended.
-    pub fn wait_for_room(&self, has_ended: &AtomicBool) -> io::Result<()> {
+    pub(crate) fn wait_for_room(&self, has_ended: &AtomicBool) -> io::Result<()> {
         let mut state = self.state.lock();
         while state.protocol.is_leading() && !has_ended.load(Ordering::Relaxed) {
             if state.waiting_bytes() < COPY_QUEUE_BYTES_MAX {
@@ -111,31 +111,31 @@ impl Lead {
         Err(io::Error::other("the task no longer has the volume"))
     }
 
-    pub fn check_leading(&self) -> io::Result<()> {
+    pub(crate) fn check_leading(&self) -> io::Result<()> {
         if !self.read(|protocol| protocol.is_leading()) {
             return Err(io::Error::other("this node no longer leads the volume"));
         }
         Ok(())
     }
 
-    pub fn is_queue_full(&self) -> bool {
+    pub(crate) fn is_queue_full(&self) -> bool {
         self.state.lock().queue.is_full()
     }
 
     /// Whether the entries that this copy lacks fill the queue.
-    pub fn is_queue_filled_by(&self, node: NodeId) -> bool {
+    pub(crate) fn is_queue_filled_by(&self, node: NodeId) -> bool {
         let state = self.state.lock();
         let position = state.protocol.position_of(node);
         position.is_some_and(|position| state.queue.bytes_after(position) >= COPY_QUEUE_BYTES_MAX)
     }
 
     /// Whether the calls that a task can have in progress cannot fill the queue.
-    pub fn has_room(&self) -> bool {
+    pub(crate) fn has_room(&self) -> bool {
         self.state.lock().waiting_bytes() < COPY_QUEUE_BYTES_MAX / 2
     }
 
     /// Adds the entry of a change that the folder has. The caller holds the lock of `changes`.
-    pub fn append(&self, _: &mut Folder, records: &[Record]) {
+    pub(crate) fn append(&self, _: &mut Folder, records: &[Record]) {
         let entry = encode(records);
         let mut guard = self.state.lock();
         let state = &mut *guard;
@@ -158,7 +158,7 @@ impl Lead {
     }
 
     /// Sends all entries without delay. Returns the position of the last, unless it is durable already.
-    pub fn request_sync(&self) -> Option<u64> {
+    pub(crate) fn request_sync(&self) -> Option<u64> {
         let mut state = self.state.lock();
         let end = state.protocol.end();
         if state.protocol.durable() == Some(end) {
@@ -171,7 +171,7 @@ impl Lead {
         Some(end)
     }
 
-    pub async fn synced(&self, position: u64) {
+    pub(crate) async fn synced(&self, position: u64) {
         loop {
             let changed = self.durable.notified();
             if self.read(Leader::durable) >= Some(position) {
@@ -182,7 +182,7 @@ impl Lead {
     }
 
     /// Makes the next entry wake the senders. Returns `false` if there is one after `sent` already.
-    pub fn wake_at_entry_after(&self, sent: u64) -> bool {
+    pub(crate) fn wake_at_entry_after(&self, sent: u64) -> bool {
         let mut state = self.state.lock();
         state.queue.wake_at_bytes = 0;
         state.protocol.end() == sent
@@ -192,7 +192,7 @@ impl Lead {
     /// waited long enough.
     ///
     /// A small batch waits until the one before it is confirmed, so concurrent calls of `fsync` share a round.
-    pub fn next(&self, node: NodeId, sent: u64, due: u64) -> io::Result<Next> {
+    pub(crate) fn next(&self, node: NodeId, sent: u64, due: u64) -> io::Result<Next> {
         let state = self.state.lock();
         let (protocol, queue) = (&state.protocol, &state.queue);
         let confirmed = protocol.position_of(node);

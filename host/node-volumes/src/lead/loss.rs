@@ -14,12 +14,12 @@ use crate::limits::PATROL_FILES;
 use crate::record::FileId;
 
 impl Lead {
-    pub fn has_lost_data(&self) -> bool {
+    pub(crate) fn has_lost_data(&self) -> bool {
         self.has_lost_data.load(Ordering::SeqCst)
     }
 
     /// Checks that the folder and some more of its files are still there.
-    pub fn patrol(&self) -> io::Result<()> {
+    pub(crate) fn patrol(&self) -> io::Result<()> {
         if !self.disk.has_folder()? && self.disk.had_folder()? {
             return Err(self.lose_data(missing_folder()));
         }
@@ -44,7 +44,7 @@ impl Lead {
     }
 
     /// Fails if a file of the tree is missing, too short, or another one. The caller holds the lock of `changes`.
-    pub fn check_file(&self, folder: &Folder, id: FileId) -> io::Result<()> {
+    pub(crate) fn check_file(&self, folder: &Folder, id: FileId) -> io::Result<()> {
         let (Some(path), Some(node)) = (folder.tree.path(id), folder.tree.node(id)) else {
             return Ok(());
         };
@@ -65,7 +65,7 @@ impl Lead {
     }
 
     /// Ends this lead, and returns the cause. The keeper then lets a whole copy take over.
-    pub fn lose_data(&self, cause: io::Error) -> io::Error {
+    pub(crate) fn lose_data(&self, cause: io::Error) -> io::Error {
         if !self.has_lost_data.swap(true, Ordering::SeqCst) {
             warn!(volume = %self.volume, %cause, "the leading copy has lost data");
         }
@@ -75,12 +75,12 @@ impl Lead {
     }
 }
 
-pub fn lost_file() -> io::Error {
+pub(crate) fn lost_file() -> io::Error {
     io::Error::new(io::ErrorKind::UnexpectedEof, Loss::Damaged.to_string())
 }
 
 /// Whether an error says that the folder lacks something that its tree has.
-pub fn is_loss(error: &io::Error) -> bool {
+pub(crate) fn is_loss(error: &io::Error) -> bool {
     use io::ErrorKind::{NotADirectory, NotFound, UnexpectedEof};
     matches!(error.kind(), NotFound | NotADirectory | UnexpectedEof)
 }

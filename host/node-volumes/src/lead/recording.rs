@@ -6,16 +6,16 @@ use super::{Folder, Lead, State};
 use crate::tree::Size;
 
 impl Lead {
-    pub fn is_recording(&self) -> bool {
+    pub(crate) fn is_recording(&self) -> bool {
         self.state.lock().queue.is_used
     }
 
-    pub fn has_other_copies(&self) -> bool {
+    pub(crate) fn has_other_copies(&self) -> bool {
         self.state.lock().has_other_copies()
     }
 
     /// Lists the folder, returns its size, and records all later changes. Blocks, and changes wait meanwhile.
-    pub fn start_recording(&self) -> io::Result<Size> {
+    pub(crate) fn start_recording(&self) -> io::Result<Size> {
         Ok(self.record(&mut self.changes.write())?.tree.size())
     }
 
@@ -33,7 +33,7 @@ impl Lead {
     }
 
     /// Stops recording, unless something still needs it. Blocks until the current change has ended.
-    pub fn stop_recording(&self) {
+    pub(crate) fn stop_recording(&self) {
         let mut changes = self.changes.write();
         let mut state = self.state.lock();
         if state.protocol.is_fenced() || (state.taps.is_empty() && !state.has_other_copies()) {
@@ -42,7 +42,7 @@ impl Lead {
     }
 
     /// Handles a folder that differs from its tree. Without other copies, only the taps depend on that.
-    pub fn give_up_recording(&self, changes: &mut Option<Folder>) {
+    pub(crate) fn give_up_recording(&self, changes: &mut Option<Folder>) {
         self.update_state(|state| match state.has_other_copies() {
             true => state.protocol.fail(),
             false => state.stop_recording(changes),

@@ -17,7 +17,7 @@ use crate::record::FileId;
 use crate::tree::Tree;
 
 /// Receives all entries after its creation, until it is dropped.
-pub struct Tap {
+pub(crate) struct Tap {
     pub lead: Arc<Lead>,
     number: u64,
     filled: Arc<Notify>,
@@ -25,13 +25,13 @@ pub struct Tap {
 
 /// What happens if the reader of a tap is slower than the task.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Overflow {
+pub(crate) enum Overflow {
     TaskWaits,
     TapFails,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Tapped {
+pub(crate) struct Tapped {
     pub position: u64,
     pub at: Timestamp,
     pub entry: Blob,
@@ -95,7 +95,7 @@ impl Taps {
 
 impl Tap {
     /// Returns the tap, and the tree and the position at which it starts. Blocks.
-    pub fn open(lead: &Arc<Lead>, overflow: Overflow) -> io::Result<(Tap, Tree, u64)> {
+    pub(crate) fn open(lead: &Arc<Lead>, overflow: Overflow) -> io::Result<(Tap, Tree, u64)> {
         let mut changes = lead.changes.write();
         lead.check_leading()?;
         let tree = lead.record(&mut changes)?.tree.clone();
@@ -125,12 +125,12 @@ impl Tap {
     }
 
     /// Resolves when the entries should be taken without further delay.
-    pub async fn filled(&self) {
+    pub(crate) async fn filled(&self) {
         self.filled.notified().await;
     }
 
     /// Removes the oldest entries up to a position: at least one if there is any, and about `bytes_max`.
-    pub fn take(&self, until: u64, bytes_max: u64) -> io::Result<Vec<Tapped>> {
+    pub(crate) fn take(&self, until: u64, bytes_max: u64) -> io::Result<Vec<Tapped>> {
         let mut state = self.lead.state.lock();
         let queue = state.taps.queues.get_mut(&self.number);
         let queue = queue.ok_or_else(interrupted)?;
@@ -156,7 +156,7 @@ impl Tap {
     /// Looks at the tree and the position, after the change that is in progress. Blocks.
     ///
     /// Whatever was read from a file before this call belongs to a position up to this one.
-    pub fn look<T>(&self, look: impl FnOnce(&Folder, u64) -> T) -> io::Result<T> {
+    pub(crate) fn look<T>(&self, look: impl FnOnce(&Folder, u64) -> T) -> io::Result<T> {
         let changes = self.lead.changes.read();
         self.lead.check_leading()?;
         // A later recording gives the files other ids.
@@ -166,12 +166,12 @@ impl Tap {
         Ok(look(folder, self.lead.read(|protocol| protocol.end())))
     }
 
-    pub fn end(&self) -> io::Result<u64> {
+    pub(crate) fn end(&self) -> io::Result<u64> {
         self.look(|_, end| end)
     }
 
     /// Returns `None` if the task has removed the file. Blocks.
-    pub fn open_file(&self, id: FileId) -> io::Result<Option<Arc<dyn DiskFile>>> {
+    pub(crate) fn open_file(&self, id: FileId) -> io::Result<Option<Arc<dyn DiskFile>>> {
         let open = |path: Vec<Blob>| self.lead.disk.open_in_folder(&path);
         self.look(|folder, _| {
             self.lead.check_file(folder, id)?;

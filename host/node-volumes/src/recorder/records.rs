@@ -25,7 +25,7 @@ pub(super) struct Records<'a> {
 }
 
 impl Records<'_> {
-    pub fn add_effect(&mut self, effect: Effect<'_>) -> io::Result<()> {
+    pub(super) fn add_effect(&mut self, effect: Effect<'_>) -> io::Result<()> {
         match effect {
             Effect::Wrote {
                 file,
@@ -108,7 +108,7 @@ impl Records<'_> {
     }
 
     /// A path that leads nowhere is left to the call.
-    pub fn check_entry(&self, at: Entry<'_>) -> io::Result<()> {
+    pub(super) fn check_entry(&self, at: Entry<'_>) -> io::Result<()> {
         let Ok(at) = self.resolve(at, LastLink::Follow) else {
             return Ok(());
         };
@@ -178,7 +178,7 @@ impl Records<'_> {
         Ok(())
     }
 
-    pub fn check_length(&self, id: FileId, status: &Status) -> io::Result<()> {
+    pub(super) fn check_length(&self, id: FileId, status: &Status) -> io::Result<()> {
         if status.length < self.length(id) {
             return Err(lost_file());
         }
@@ -205,7 +205,7 @@ impl Records<'_> {
     }
 
     /// Returns `None` for a file that the task has removed while it is open.
-    pub fn identify(&self, file: &File) -> io::Result<Option<(FileId, Status)>> {
+    pub(super) fn identify(&self, file: &File) -> io::Result<Option<(FileId, Status)>> {
         let status = status_of_file(file)?;
         match self.id_of(&status) {
             Some(_) if !status.has_name => Err(lost_file()),

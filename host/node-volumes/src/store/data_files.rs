@@ -8,7 +8,7 @@ use crate::limits::UNSYNCED_BYTES_MAX;
 use crate::record::{FileId, Kind, Record, invalid};
 use crate::tree::Tree;
 
-pub struct DataFiles {
+pub(crate) struct DataFiles {
     disk: Arc<dyn Disk>,
     generation: u64,
     open: Option<(FileId, Arc<dyn DiskFile>)>,
@@ -18,7 +18,7 @@ pub struct DataFiles {
 }
 
 impl DataFiles {
-    pub fn new(disk: &Arc<dyn Disk>, generation: u64) -> DataFiles {
+    pub(crate) fn new(disk: &Arc<dyn Disk>, generation: u64) -> DataFiles {
         DataFiles {
             disk: Arc::clone(disk),
             generation,
@@ -28,7 +28,7 @@ impl DataFiles {
         }
     }
 
-    pub fn file(&mut self, id: FileId) -> io::Result<Arc<dyn DiskFile>> {
+    pub(crate) fn file(&mut self, id: FileId) -> io::Result<Arc<dyn DiskFile>> {
         self.used.insert(id);
         if let Some((_, file)) = self.open.as_ref().filter(|(open, _)| *open == id) {
             return Ok(Arc::clone(file));
@@ -40,7 +40,7 @@ impl DataFiles {
     }
 
     /// Repeating a sequence of records gives the same content, wherever an earlier attempt has stopped.
-    pub fn apply(&mut self, record: &Record) -> io::Result<()> {
+    pub(crate) fn apply(&mut self, record: &Record) -> io::Result<()> {
         match record {
             // A later leader can use the id of a removed file again.
             Record::Create {
@@ -55,7 +55,7 @@ impl DataFiles {
     }
 
     /// Fails if a file of the tree is missing or too short. A write would fill the gap with zeros.
-    pub fn check(&self, id: FileId, tree: &Tree) -> io::Result<()> {
+    pub(crate) fn check(&self, id: FileId, tree: &Tree) -> io::Result<()> {
         let Some(node) = tree.node(id).filter(|node| node.kind == Kind::File) else {
             return Ok(());
         };
@@ -66,7 +66,7 @@ impl DataFiles {
     }
 
     /// Counts the bytes of a write, and syncs if there are too many.
-    pub fn count(&mut self, bytes: u64, tree: &Tree) -> io::Result<()> {
+    pub(crate) fn count(&mut self, bytes: u64, tree: &Tree) -> io::Result<()> {
         self.unsynced_bytes += bytes;
         if self.unsynced_bytes > UNSYNCED_BYTES_MAX {
             self.sync(tree)?;
@@ -75,7 +75,7 @@ impl DataFiles {
     }
 
     /// Makes the changes to the files of the tree durable.
-    pub fn sync(&mut self, tree: &Tree) -> io::Result<()> {
+    pub(crate) fn sync(&mut self, tree: &Tree) -> io::Result<()> {
         self.unsynced_bytes = 0;
         let mut used = std::mem::take(&mut self.used);
         used.retain(|id| is_file(tree, *id));
@@ -91,7 +91,7 @@ impl DataFiles {
     }
 
     /// Removes the data files that are not in the tree.
-    pub fn remove_others(&mut self, tree: &Tree) -> io::Result<()> {
+    pub(crate) fn remove_others(&mut self, tree: &Tree) -> io::Result<()> {
         self.open = None;
         for file in self.disk.list()? {
             if matches!(file.content, Content::Data(id) if !is_file(tree, id)) {

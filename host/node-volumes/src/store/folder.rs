@@ -14,7 +14,7 @@ use crate::tree::{Size, Tree};
 
 /// What a folder had at some time. A folder has no journal, so nothing else shows that after a restart.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Note {
+pub(crate) struct Note {
     pub mark: Mark,
     /// Whether all copies in sync had the mark.
     pub is_confirmed: bool,
@@ -22,7 +22,7 @@ pub struct Note {
 }
 
 /// A follower that has become a folder.
-pub struct Promoted {
+pub(crate) struct Promoted {
     pub tree: Tree,
     pub inodes: Inodes,
     pub origin: Origin,
@@ -32,13 +32,13 @@ pub struct Promoted {
 
 impl Store {
     /// Stores that this copy leads in an epoch with its folder.
-    pub fn lead(&mut self, epoch: u64) -> io::Result<()> {
+    pub(crate) fn lead(&mut self, epoch: u64) -> io::Result<()> {
         let note = self.load()?.state.note;
         self.become_folder(epoch, note)
     }
 
     /// Turns the files of a follower into a folder, with everything in the journal.
-    pub fn promote(&mut self, epoch: u64) -> io::Result<Promoted> {
+    pub(crate) fn promote(&mut self, epoch: u64) -> io::Result<Promoted> {
         let disk = self.disk.clone();
         let mark = self.state()?.reached().unwrap_or_default();
         let loaded = self.load()?;
@@ -70,12 +70,12 @@ impl Store {
         })
     }
 
-    pub fn note(&mut self) -> io::Result<Option<Note>> {
+    pub(crate) fn note(&mut self) -> io::Result<Option<Note>> {
         Ok(self.load()?.state.note)
     }
 
     /// Fails if the folder no longer belongs to the leader of that epoch.
-    pub fn write_note(&mut self, note: Note) -> io::Result<()> {
+    pub(crate) fn write_note(&mut self, note: Note) -> io::Result<()> {
         let (state, epoch) = (self.load()?.state, note.mark.epoch);
         if state.files.is_some() || state.epoch > epoch || !self.disk.has_folder()? {
             return Err(io::Error::other("this node no longer leads the volume"));
@@ -90,7 +90,7 @@ impl Store {
     }
 
     /// Keeps a folder that lacks files from leading again. One that is missing as a whole may return.
-    pub fn note_lost_files(&mut self) -> io::Result<()> {
+    pub(crate) fn note_lost_files(&mut self) -> io::Result<()> {
         if !self.disk.has_folder()? {
             return Ok(());
         }
@@ -104,7 +104,7 @@ impl Store {
     }
 
     /// Makes the data that of a new snapshot, and leaves this copy without any.
-    pub fn set_aside(&mut self, snapshot: VolumeId) -> io::Result<()> {
+    pub(crate) fn set_aside(&mut self, snapshot: VolumeId) -> io::Result<()> {
         let state = self.load()?.state;
         if state.files.is_some() {
             self.promote(state.epoch)?;
@@ -121,7 +121,7 @@ impl Store {
     }
 
     /// Completes [`Store::set_aside`], and returns its snapshot until [`Store::forget_snapshot`].
-    pub fn unlisted_snapshot(&mut self) -> io::Result<Option<VolumeId>> {
+    pub(crate) fn unlisted_snapshot(&mut self) -> io::Result<Option<VolumeId>> {
         let snapshot = self.load()?.state.set_aside;
         if let Some(snapshot) = snapshot
             && self.disk.has_folder()?
@@ -132,7 +132,7 @@ impl Store {
         Ok(snapshot)
     }
 
-    pub fn forget_snapshot(&mut self) -> io::Result<()> {
+    pub(crate) fn forget_snapshot(&mut self) -> io::Result<()> {
         let epoch = self.load()?.state.epoch;
         self.write_state(epoch, None)
     }

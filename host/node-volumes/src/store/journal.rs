@@ -18,7 +18,7 @@ const HEADER_BYTES: usize = 16;
 const PADDING_BYTES: u64 = 256 << 10;
 
 #[derive(Default)]
-pub struct Journal {
+pub(super) struct Journal {
     generation: u64,
     /// The position before the first entry of each segment.
     segments: Vec<u64>,
@@ -34,7 +34,7 @@ pub struct Journal {
 type Frames = Vec<(Blob, u64)>;
 
 impl Journal {
-    pub fn empty(generation: u64, position: u64) -> Journal {
+    pub(super) fn empty(generation: u64, position: u64) -> Journal {
         Journal {
             generation,
             end: position,
@@ -44,7 +44,7 @@ impl Journal {
 
     /// Reads the entries after a position, removes a torn end, and makes the rest durable. `on_segment` gets the
     /// start and the used length of each segment.
-    pub fn open(
+    pub(super) fn open(
         disk: &dyn Disk,
         (generation, after): (u64, u64),
         mut on_segment: impl FnMut((u64, u64)),
@@ -87,16 +87,16 @@ impl Journal {
         Ok((journal, entries))
     }
 
-    pub fn end(&self) -> u64 {
+    pub(super) fn end(&self) -> u64 {
         self.end
     }
 
-    pub fn segments(&self) -> &[u64] {
+    pub(super) fn segments(&self) -> &[u64] {
         &self.segments
     }
 
     /// A journal with the same segments, for reading them on another thread.
-    pub fn reader(&self) -> Journal {
+    pub(super) fn reader(&self) -> Journal {
         Journal {
             segments: self.segments.clone(),
             last_frame: None,
@@ -105,7 +105,7 @@ impl Journal {
     }
 
     /// Reads the entries of the segments that start before a position.
-    pub fn read(&self, disk: &dyn Disk, until: u64) -> io::Result<Vec<Blob>> {
+    pub(super) fn read(&self, disk: &dyn Disk, until: u64) -> io::Result<Vec<Blob>> {
         let mut entries = Vec::new();
         for first in self.segments.iter().filter(|first| **first < until) {
             let frames = self.frames(disk, *first)?;
@@ -120,7 +120,7 @@ impl Journal {
     }
 
     /// Checks that the last entry is still there. An older file can have the same length, because of its padding.
-    pub fn check_end(&self, disk: &dyn Disk) -> io::Result<()> {
+    pub(super) fn check_end(&self, disk: &dyn Disk) -> io::Result<()> {
         if let (Some(last), Some((offset, header))) = (self.segments.last(), &self.last_frame)
             && disk.read(self.file(*last), *offset, HEADER_BYTES)? != *header
         {
@@ -130,7 +130,7 @@ impl Journal {
     }
 
     /// Returns the start and the used length of the last segment.
-    pub fn append(&mut self, disk: &dyn Disk, entries: &[Blob]) -> io::Result<(u64, u64)> {
+    pub(super) fn append(&mut self, disk: &dyn Disk, entries: &[Blob]) -> io::Result<(u64, u64)> {
         let is_new = self.segments.is_empty() || self.used_bytes >= disk.segment_bytes();
         if is_new {
             self.segments.push(self.end);
@@ -174,7 +174,7 @@ impl Journal {
     }
 
     /// Durably drops the entries after a position. Open the journal again afterwards.
-    pub fn cut(&mut self, disk: &dyn Disk, position: u64) -> io::Result<()> {
+    pub(super) fn cut(&mut self, disk: &dyn Disk, position: u64) -> io::Result<()> {
         while let Some(first) = self.segments.pop() {
             if first >= position {
                 disk.remove(self.file(first))?;
@@ -193,7 +193,7 @@ impl Journal {
     }
 
     /// Forgets the segments that start before a position.
-    pub fn forget(&mut self, position: u64) {
+    pub(super) fn forget(&mut self, position: u64) {
         self.segments.retain(|first| *first >= position);
     }
 
@@ -233,7 +233,7 @@ fn numbers(header: &[u8; HEADER_BYTES]) -> ([u32; 2], &[u8]) {
     ([number(0), number(4)], &header[8..])
 }
 
-pub fn checksum(position: u64, prefix: &[u8], content: &[u8]) -> [u8; 8] {
+pub(super) fn checksum(position: u64, prefix: &[u8], content: &[u8]) -> [u8; 8] {
     let mut hasher = blake3::Hasher::new();
     hasher.update(blake3::hash(content).as_bytes());
     hasher.update(&position.to_le_bytes()).update(prefix);

@@ -10,7 +10,7 @@ use crate::message::Span;
 use crate::record::{FileId, Kind, Record, decode};
 
 /// Only what later entries change can differ from the volume at the time of its creation.
-pub struct Reader {
+pub(crate) struct Reader {
     disk: Arc<dyn Disk>,
     generation: u64,
     /// The records of the journal that change the content of each file.
@@ -19,7 +19,7 @@ pub struct Reader {
 
 impl Store {
     /// This also checks the tree and the journal against their checksums.
-    pub fn reader(&mut self, epoch: u64, position: u64) -> io::Result<Reader> {
+    pub(crate) fn reader(&mut self, epoch: u64, position: u64) -> io::Result<Reader> {
         let (disk, files) = (self.disk.clone(), self.complete_files()?);
         let loaded = self.load()?;
         if loaded.state.epoch != epoch || loaded.journal.end() < position {
@@ -51,7 +51,7 @@ impl Store {
 }
 
 impl Reader {
-    pub fn read(&self, span: Span) -> io::Result<Vec<u8>> {
+    pub(crate) fn read(&self, span: Span) -> io::Result<Vec<u8>> {
         let file = Content::Data(span.id).of(self.generation);
         let mut content = self.disk.read(file, span.offset, span.count as usize)?;
         let inside = |at: u64| at.saturating_sub(span.offset).min(span.count.into()) as usize;

@@ -15,7 +15,7 @@ use crate::message::{Block, Span, hash_blocks};
 use crate::record::{Record, decode, invalid};
 use crate::tree::Tree;
 
-pub struct Repair {
+pub(crate) struct Repair {
     disk: Arc<dyn Disk>,
     epoch: u64,
     generation: u64,
@@ -28,7 +28,12 @@ pub struct Repair {
 
 impl Store {
     /// Starts a new generation with the tree that the leader has at a position.
-    pub fn begin_repair(&mut self, epoch: u64, position: u64, tree: Tree) -> io::Result<Repair> {
+    pub(crate) fn begin_repair(
+        &mut self,
+        epoch: u64,
+        position: u64,
+        tree: Tree,
+    ) -> io::Result<Repair> {
         let disk = self.disk.clone();
         check_space(&*disk)?;
         self.remove_unused()?;
@@ -76,7 +81,7 @@ impl Store {
     }
 
     /// Makes the repaired copy durable, and returns its position.
-    pub fn finish_repair(&mut self, mut repair: Repair) -> io::Result<u64> {
+    pub(crate) fn finish_repair(&mut self, mut repair: Repair) -> io::Result<u64> {
         let files = Files {
             is_complete: true,
             ..Files::at(repair.generation, repair.position)
@@ -106,12 +111,17 @@ impl Store {
 }
 
 impl Repair {
-    pub fn position(&self) -> u64 {
+    pub(crate) fn position(&self) -> u64 {
         self.position
     }
 
     /// Applies entries without the journal. `after` is the position before them.
-    pub fn apply(&mut self, after: u64, entries: &[Blob], limit_bytes: u64) -> io::Result<()> {
+    pub(crate) fn apply(
+        &mut self,
+        after: u64,
+        entries: &[Blob],
+        limit_bytes: u64,
+    ) -> io::Result<()> {
         if after != self.position {
             return Err(invalid("the changes do not continue the repair"));
         }
@@ -131,7 +141,7 @@ impl Repair {
     }
 
     /// Returns the hashes of the blocks of each span.
-    pub fn hash(&mut self, spans: &[Span]) -> io::Result<Vec<Blob>> {
+    pub(crate) fn hash(&mut self, spans: &[Span]) -> io::Result<Vec<Blob>> {
         let total: u64 = spans.iter().map(|span| u64::from(span.count)).sum();
         if spans.len() > REPAIR_ROUND_FILES || total > REPAIR_ROUND_BYTES {
             return Err(invalid("the leader compares too much at once"));
@@ -147,7 +157,7 @@ impl Repair {
         Ok(hashes)
     }
 
-    pub fn write(&mut self, blocks: &[Block]) -> io::Result<()> {
+    pub(crate) fn write(&mut self, blocks: &[Block]) -> io::Result<()> {
         for Block { id, offset, bytes } in blocks {
             let (id, offset, count) = (*id, *offset, bytes.len() as u32);
             self.check_inside(Span { id, offset, count })?;

@@ -19,7 +19,7 @@ use crate::tree::Tree;
 const SEGMENTS_PER_ROUND: usize = 2;
 
 /// Work beside the session. Nothing but appending may happen to the store meanwhile.
-pub struct Applying {
+pub(crate) struct Applying {
     disk: Arc<dyn Disk>,
     files: Files,
     journal: Journal,
@@ -28,19 +28,19 @@ pub struct Applying {
 }
 
 impl Store {
-    pub fn segment_count(&mut self) -> io::Result<usize> {
+    pub(crate) fn segment_count(&mut self) -> io::Result<usize> {
         Ok(self.load()?.journal.segments().len())
     }
 
     /// Notes that all copies in sync have the entries up to a position.
-    pub fn commit(&mut self, position: u64) -> io::Result<()> {
+    pub(crate) fn commit(&mut self, position: u64) -> io::Result<()> {
         let loaded = self.load()?;
         loaded.committed = loaded.committed.max(position.min(loaded.journal.end()));
         Ok(())
     }
 
     /// Returns `None` unless a full segment is committed.
-    pub fn begin_applying(&mut self) -> io::Result<Option<Applying>> {
+    pub(crate) fn begin_applying(&mut self) -> io::Result<Option<Applying>> {
         let mut files = self.complete_files()?;
         let loaded = self.load()?;
         let ends = loaded
@@ -98,7 +98,7 @@ impl Store {
 
 impl Applying {
     /// Locks the store only for the results. Even a removal is slow if the file system discards its blocks.
-    pub fn run(mut self, store: &Mutex<Store>) -> io::Result<()> {
+    pub(crate) fn run(mut self, store: &Mutex<Store>) -> io::Result<()> {
         let applied = self.apply();
         let finish = |store: &mut Store| store.finish_applying(self.until, applied?);
         let unused = store.lock().attempt(finish)?;

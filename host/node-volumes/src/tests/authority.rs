@@ -12,9 +12,9 @@ use tokio::time::{Instant, sleep};
 
 use super::world::{NODES, Process, TICK, VOLUME, World};
 
-pub const NODE: NodeId = NodeId(0);
+pub(super) const NODE: NodeId = NodeId(0);
 
-pub async fn plan(world: Arc<World>) {
+pub(super) async fn plan(world: Arc<World>) {
     // Short times promote followers whose leader still runs.
     let down_after = world.millis(200..2_000);
     let mut heard = BTreeMap::new();
@@ -40,14 +40,14 @@ pub async fn plan(world: Arc<World>) {
     }
 }
 
-pub fn discard(world: &World, node: NodeId) {
+pub(super) fn discard(world: &World, node: NodeId) {
     if let Some(step) = world.roles().step_to_discard(node) {
         take(world, step);
     }
 }
 
 /// As if the user had lowered the number of copies for a moment.
-pub fn discard_spare(world: &World) {
+pub(super) fn discard_spare(world: &World) {
     let roles = world.roles();
     if let Some(node) = roles.followers().next()
         && roles.has_leader()
@@ -57,13 +57,13 @@ pub fn discard_spare(world: &World) {
     }
 }
 
-pub fn move_volume(world: &World, node: NodeId) {
+pub(super) fn move_volume(world: &World, node: NodeId) {
     take(world, CopyStep::Add(node));
     take(world, CopyStep::MoveTo(Some(node)));
 }
 
 /// Some proposals commit long after they were sent.
-pub async fn receive(world: Arc<World>, node: NodeId, proposal: Proposal) {
+pub(super) async fn receive(world: Arc<World>, node: NodeId, proposal: Proposal) {
     let delay_max = if world.random(0..5) == 0 { 3_000 } else { 50 };
     sleep(world.millis(1..delay_max)).await;
 
@@ -73,7 +73,7 @@ pub async fn receive(world: Arc<World>, node: NodeId, proposal: Proposal) {
     }
 }
 
-pub fn take(world: &World, step: CopyStep) {
+pub(super) fn take(world: &World, step: CopyStep) {
     let Some(roles) = world.roles().after(step, world.min_copies, Timestamp(0)) else {
         return;
     };
@@ -87,7 +87,7 @@ pub fn take(world: &World, step: CopyStep) {
     *world.roles.lock() = Arc::new(roles);
 }
 
-pub async fn send_views(world: Arc<World>, process: Process) {
+pub(super) async fn send_views(world: Arc<World>, process: Process) {
     loop {
         let roles = world.roles();
         sleep(Duration::from_millis(20) + world.millis(0..100)).await;

@@ -28,7 +28,7 @@ struct Backup {
     store: Arc<InMemory>,
 }
 
-pub fn upload(volume: &Access, retention_ms: u64) -> Arc<Upload> {
+pub(super) fn upload(volume: &Access, retention_ms: u64) -> Arc<Upload> {
     let access = SealedKey {
         id: Default::default(),
         data: Default::default(),

@@ -15,13 +15,13 @@ use crate::tree::Tree;
 
 /// The disk as one process sees it.
 #[derive(Clone)]
-pub struct SimDisk {
+pub(super) struct SimDisk {
     pub platter: Arc<Mutex<Platter>>,
     process: u64,
 }
 
 #[derive(Clone, Default)]
-pub struct Platter {
+pub(crate) struct Platter {
     /// Earlier processes get only errors.
     process: u64,
     /// The power fails after so many more calls.
@@ -42,7 +42,7 @@ pub struct Platter {
 }
 
 #[derive(Clone, Default)]
-pub struct Inode {
+pub(crate) struct Inode {
     pub bytes: Vec<u8>,
     synced: Vec<u8>,
     /// Each is an offset with bytes, or a new length without any.
@@ -50,7 +50,7 @@ pub struct Inode {
 }
 
 #[derive(Clone, Default)]
-pub struct SimFolder {
+pub(crate) struct SimFolder {
     pub tree: Tree,
     pub files: BTreeMap<FileId, usize>,
 }
@@ -58,7 +58,7 @@ pub struct SimFolder {
 struct SimFile(SimDisk, usize);
 
 impl SimDisk {
-    pub fn new(platter: &Arc<Mutex<Platter>>) -> SimDisk {
+    pub(super) fn new(platter: &Arc<Mutex<Platter>>) -> SimDisk {
         let process = platter.lock().process;
         SimDisk {
             platter: Arc::clone(platter),
@@ -93,12 +93,12 @@ impl SimDisk {
 }
 
 impl Platter {
-    pub fn end_process(&mut self) {
+    pub(crate) fn end_process(&mut self) {
         self.process += 1;
         self.calls_left = None;
     }
 
-    pub fn lose_power(&mut self, seed: u64) {
+    pub(crate) fn lose_power(&mut self, seed: u64) {
         let mut random = StdRng::seed_from_u64(seed);
         let mut names = self.synced_names.clone();
         names.retain(|name, _| self.names.contains_key(name) || random.random());
@@ -122,7 +122,7 @@ impl Platter {
     }
 
     /// Replaces the content with that of an earlier time, at which the machine has lost power.
-    pub fn put_back(&mut self, image: &Platter, seed: u64) {
+    pub(crate) fn put_back(&mut self, image: &Platter, seed: u64) {
         *self = Platter {
             process: self.process,
             calls_left: None,
@@ -133,24 +133,24 @@ impl Platter {
     }
 
     /// Removes everything in the folder of the volumes.
-    pub fn empty(&mut self) {
+    pub(crate) fn empty(&mut self) {
         (self.folder, self.synced_folder, self.state) = (None, None, None);
         self.names.clear();
         self.synced_names.clear();
     }
 
-    pub fn delete(&mut self, file: StoreFile) {
+    pub(crate) fn delete(&mut self, file: StoreFile) {
         self.names.remove(&file);
         self.synced_names.remove(&file);
     }
 
-    pub fn cut_short(&mut self, inode: usize, length: usize) {
+    pub(crate) fn cut_short(&mut self, inode: usize, length: usize) {
         self.inodes[inode].change(length, None);
         self.inodes[inode].sync();
     }
 
     /// Changes the folder as a task does.
-    pub fn apply(&mut self, record: &Record) {
+    pub(crate) fn apply(&mut self, record: &Record) {
         let folder = self.folder.get_or_insert_default();
         folder.tree.apply(record).unwrap();
         match record {
@@ -172,7 +172,7 @@ impl Platter {
         }
     }
 
-    pub fn sync_folder(&mut self) {
+    pub(crate) fn sync_folder(&mut self) {
         self.synced_folder = self.folder.clone();
         for number in self.folder.iter().flat_map(|folder| folder.files.values()) {
             self.inodes[*number].sync();
@@ -181,7 +181,7 @@ impl Platter {
 }
 
 impl SimFolder {
-    pub fn inodes(&self) -> Inodes {
+    pub(crate) fn inodes(&self) -> Inodes {
         let files = self.tree.files();
         files.map(|(id, _)| (self.files[&id] as u64, id)).collect()
     }

@@ -19,7 +19,7 @@ use crate::message::{self, Request, ToLeader};
 use crate::record::{FileId, Kind, Place, ROOT, Record};
 use crate::{CopiesService, Hold};
 
-pub async fn until(what: &str, limit: Duration, condition: impl Fn() -> bool) {
+pub(super) async fn until(what: &str, limit: Duration, condition: impl Fn() -> bool) {
     let waiting = async {
         while !condition() {
             sleep(TICK).await;

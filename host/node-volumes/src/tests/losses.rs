@@ -22,14 +22,14 @@ type Images = BTreeMap<NodeId, Platter>;
 /// A seed for two copies, of which one is enough.
 const TWO_COPIES: u64 = 2;
 
-pub fn images(world: &World) -> Images {
+pub(super) fn images(world: &World) -> Images {
     let platters = world.platters.iter();
     platters
         .map(|(node, platter)| (*node, platter.lock().clone()))
         .collect()
 }
 
-pub async fn cause_loss(world: &Arc<World>, old_images: &Images) {
+pub(super) async fn cause_loss(world: &Arc<World>, old_images: &Images) {
     // A power failure that is still due would be a second fault.
     for platter in world.platters.values() {
         platter.lock().calls_left.take_if(|calls| *calls > 0);

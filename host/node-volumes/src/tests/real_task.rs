@@ -22,12 +22,12 @@ use crate::{Access, Copies, Hold, Host};
 
 const PATHS: [&str; 8] = ["a", "b", "c", "z", "a/x", "a/y", "z/x", "z/y"];
 /// It makes the copying last, and is left out of the listings.
-pub const LARGE: &str = "m";
+pub(super) const LARGE: &str = "m";
 
 /// Each path with its kind, its mode, its number of names and the hash of its content.
-pub type Listing = BTreeMap<PathBuf, String>;
+pub(super) type Listing = BTreeMap<PathBuf, String>;
 
-pub struct RealTask {
+pub(super) struct RealTask {
     pub access: Access,
     pub top: PathBuf,
     /// The volume after each change. Its index is the wall time of that change.
@@ -42,7 +42,7 @@ pub struct RealTask {
 struct Alone(AtomicU64);
 
 impl RealTask {
-    pub async fn start(seed: u64, large_bytes: usize) -> Arc<RealTask> {
+    pub(super) async fn start(seed: u64, large_bytes: usize) -> Arc<RealTask> {
         let (folder, clock) = (tempfile::tempdir().unwrap(), Arc::new(Alone::default()));
         let volumes = folder.path().join("volumes");
         let top = volumes.join(VOLUME.to_string());
@@ -63,12 +63,12 @@ impl RealTask {
         })
     }
 
-    pub fn now(&self) -> Timestamp {
+    pub(super) fn now(&self) -> Timestamp {
         self.clock.wall_time()
     }
 
     /// Makes changes until the work is done.
-    pub async fn during<T>(self: &Arc<Self>, work: impl Future<Output = T>) -> T {
+    pub(super) async fn during<T>(self: &Arc<Self>, work: impl Future<Output = T>) -> T {
         let is_done = Arc::new(AtomicBool::new(false));
         let (task, stop) = (Arc::clone(self), Arc::clone(&is_done));
         let changing = std::thread::spawn(move || {
@@ -83,7 +83,7 @@ impl RealTask {
         result
     }
 
-    pub fn change(&self, count: usize) {
+    pub(super) fn change(&self, count: usize) {
         for _ in 0..count {
             let mut instants = self.instants.lock();
             self.try_change(instants.len() as u64).ok();
@@ -92,7 +92,7 @@ impl RealTask {
     }
 
     /// Appends to the large file.
-    pub fn append(&self, bytes: &[u8]) {
+    pub(super) fn append(&self, bytes: &[u8]) {
         let file = &File::options()
             .write(true)
             .open(self.top.join(LARGE))
@@ -156,7 +156,7 @@ impl RealTask {
     }
 }
 
-pub fn list(top: &Path) -> Listing {
+pub(super) fn list(top: &Path) -> Listing {
     let (mut listing, mut folders) = (Listing::new(), vec![top.to_owned()]);
     while let Some(folder) = folders.pop() {
         for path in fs::read_dir(folder)

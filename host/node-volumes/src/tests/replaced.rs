@@ -12,7 +12,7 @@ use crate::Access;
 use crate::backup::Bucket;
 
 /// Three copies that have all changes of an idle task. Two of them must be reachable.
-pub async fn settled() -> (Arc<World>, Access) {
+pub(crate) async fn settled() -> (Arc<World>, Access) {
     minicloud_node_base::env::block_this_thread();
     let world = World::start(0);
     settle(&world).await;

@@ -28,7 +28,7 @@ struct Model {
 /// Each path with the first name and the content of its file.
 type Listing = BTreeMap<String, Option<(String, Vec<u8>)>>;
 
-pub struct History {
+pub(crate) struct History {
     /// The volume after each change.
     instants: Vec<Model>,
     /// No task may find an earlier instant than this.
@@ -53,12 +53,12 @@ impl Default for History {
 }
 
 impl History {
-    pub fn promise_all(&mut self) {
+    pub(crate) fn promise_all(&mut self) {
         self.promised = self.instants.len() - 1;
     }
 
     /// Lets the next task find an older volume, and returns whether a folder has the promised changes.
-    pub fn break_promise(&mut self) -> impl Fn(&Platter, &SimFolder) -> bool + use<> {
+    pub(crate) fn break_promise(&mut self) -> impl Fn(&Platter, &SimFolder) -> bool + use<> {
         let promised = &self.instants[std::mem::take(&mut self.promised)..];
         let listings = Vec::from_iter(promised.iter().map(Model::listing));
         move |platter, folder| listings.contains(&list_folder(platter, folder))
@@ -66,7 +66,7 @@ impl History {
 }
 
 /// Starts a task whenever the node is asked to.
-pub async fn run(world: Arc<World>, process: Process) {
+pub(super) async fn run(world: Arc<World>, process: Process) {
     loop {
         sleep(TICK).await;
         let is_asked =

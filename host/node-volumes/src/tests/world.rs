@@ -26,12 +26,12 @@ use super::{authority, task};
 use crate::stage::Stages;
 use crate::{Copies, CopiesService, Host, LeaseService};
 
-pub const NODES: u64 = 4;
-pub const VOLUME: VolumeId = VolumeId(1);
+pub(super) const NODES: u64 = 4;
+pub(super) const VOLUME: VolumeId = VolumeId(1);
 /// How often waiting parts of the simulation look again.
-pub const TICK: Duration = Duration::from_millis(100);
+pub(super) const TICK: Duration = Duration::from_millis(100);
 
-pub struct World {
+pub(crate) struct World {
     pub copies: usize,
     pub min_copies: u32,
     pub roles: Mutex<Arc<CopySet>>,
@@ -49,7 +49,7 @@ pub struct World {
 }
 
 #[derive(Clone)]
-pub struct Process {
+pub(super) struct Process {
     pub node: NodeId,
     pub copies: Arc<Copies>,
     pub disk: SimDisk,
@@ -61,7 +61,7 @@ pub struct Process {
 struct SimHost(Arc<World>, NodeId, CancellationToken);
 
 impl World {
-    pub fn start(seed: u64) -> Arc<World> {
+    pub(crate) fn start(seed: u64) -> Arc<World> {
         let (copies, min_copies) = [(3, 2), (3, 1), (2, 1), (3, 2), (2, 2)][seed as usize % 5];
         // Some clusters have not finished their upgrade from version 0.4.
         let mut roles = CopySet::new(NodeId(1), 1);
@@ -92,41 +92,41 @@ impl World {
         world
     }
 
-    pub fn roles(&self) -> Arc<CopySet> {
+    pub(crate) fn roles(&self) -> Arc<CopySet> {
         self.roles.lock().clone()
     }
 
-    pub fn copies_of(&self, node: NodeId) -> Arc<Copies> {
+    pub(crate) fn copies_of(&self, node: NodeId) -> Arc<Copies> {
         self.processes.lock()[&node].copies.clone()
     }
 
-    pub fn random(&self, range: Range<u64>) -> u64 {
+    pub(crate) fn random(&self, range: Range<u64>) -> u64 {
         self.random.lock().random_range(range)
     }
 
-    pub fn millis(&self, range: Range<u64>) -> Duration {
+    pub(crate) fn millis(&self, range: Range<u64>) -> Duration {
         Duration::from_millis(self.random(range))
     }
 
-    pub fn note(&self, line: String) {
+    pub(crate) fn note(&self, line: String) {
         self.log
             .lock()
             .push(format!("{:?} {line}", self.started.elapsed()));
     }
 
-    pub fn fail(&self, reason: String) {
+    pub(crate) fn fail(&self, reason: String) {
         self.note(reason);
         self.failure
             .lock()
             .get_or_insert_with(|| self.log.lock().join("\n"));
     }
 
-    pub fn failure(&self) -> Option<String> {
+    pub(crate) fn failure(&self) -> Option<String> {
         self.failure.lock().clone()
     }
 
     /// Whether the node runs, and can exchange packets with another one or with the authority.
-    pub fn reaches(&self, node: NodeId, other: NodeId) -> bool {
+    pub(crate) fn reaches(&self, node: NodeId, other: NodeId) -> bool {
         let is_on = |node| {
             let platter = self.platters.get(&node);
             platter.is_none_or(|platter| platter.lock().calls_left != Some(0))
@@ -135,21 +135,21 @@ impl World {
         runs && is_on(node) && is_on(other) && !self.cuts.lock().contains(&(node, other))
     }
 
-    pub fn cut(&self, one: NodeId, other: NodeId) {
+    pub(crate) fn cut(&self, one: NodeId, other: NodeId) {
         self.note(format!("cut {one} from {other}"));
         self.cuts.lock().extend([(one, other), (other, one)]);
     }
 
-    pub fn isolate(&self, node: NodeId) {
+    pub(crate) fn isolate(&self, node: NodeId) {
         (0..=NODES).for_each(|other| self.cut(node, NodeId(other)));
     }
 
-    pub fn fill_disk(&self, node: NodeId) {
+    pub(crate) fn fill_disk(&self, node: NodeId) {
         self.note(format!("the disk of {node} is full"));
         self.platters[&node].lock().is_full = true;
     }
 
-    pub fn heal(&self) {
+    pub(crate) fn heal(&self) {
         self.note("heal".to_owned());
         self.cuts.lock().clear();
         for platter in self.platters.values() {
@@ -158,7 +158,7 @@ impl World {
     }
 
     /// Ends the process, and starts another one after a while.
-    pub fn kill(self: &Arc<Self>, node: NodeId) {
+    pub(crate) fn kill(self: &Arc<Self>, node: NodeId) {
         let Some(process) = self.processes.lock().remove(&node) else {
             return;
         };
@@ -174,7 +174,7 @@ impl World {
         });
     }
 
-    pub fn lose_power(self: &Arc<Self>, node: NodeId) {
+    pub(crate) fn lose_power(self: &Arc<Self>, node: NodeId) {
         self.kill(node);
         self.note(format!("{node} loses power"));
         self.platters[&node]
@@ -183,7 +183,7 @@ impl World {
     }
 
     /// Cuts the power in the middle of the work with the disk.
-    pub fn lose_power_soon(self: &Arc<Self>, node: NodeId) {
+    pub(crate) fn lose_power_soon(self: &Arc<Self>, node: NodeId) {
         let (world, platter) = (Arc::clone(self), Arc::clone(&self.platters[&node]));
         platter.lock().calls_left.get_or_insert(self.random(1..40));
         tokio::spawn(async move {
@@ -196,7 +196,7 @@ impl World {
         });
     }
 
-    pub fn stop(&self) {
+    pub(crate) fn stop(&self) {
         for process in std::mem::take(&mut *self.processes.lock()).values() {
             process.copies.stop();
         }

@@ -11,13 +11,13 @@ const LINKS_MAX: usize = 256;
 
 /// What a path means if its last part is a symbolic link.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum LastLink {
+pub(crate) enum LastLink {
     Follow,
     Keep,
 }
 
 /// A step of a walk. After the entry of a folder come its entries, and then `Leave`.
-pub enum Step<'a> {
+pub(crate) enum Step<'a> {
     Entry {
         at: &'a Place,
         id: FileId,
@@ -29,7 +29,7 @@ pub enum Step<'a> {
 impl Tree {
     /// Returns the place that a path of a guest names. It need not exist. Returns `None` if a folder on
     /// the way is missing, or if the path leaves the volume or ends at its top.
-    pub fn resolve(&self, start: FileId, path: &[u8], last: LastLink) -> Option<Place> {
+    pub(crate) fn resolve(&self, start: FileId, path: &[u8], last: LastLink) -> Option<Place> {
         let mut remaining = parts(path)?;
         let (mut folder, mut links) = (start, 0);
 
@@ -57,7 +57,7 @@ impl Tree {
     }
 
     /// The names that lead from the top to a file.
-    pub fn path(&self, mut id: FileId) -> Option<Vec<Blob>> {
+    pub(crate) fn path(&self, mut id: FileId) -> Option<Vec<Blob>> {
         let mut names = Vec::new();
         while id != ROOT {
             let place = self.place_of(id)?;
@@ -69,7 +69,7 @@ impl Tree {
     }
 
     /// Lists all entries. The last step leaves the top folder.
-    pub fn walk(&self) -> impl Iterator<Item = Step<'_>> {
+    pub(crate) fn walk(&self) -> impl Iterator<Item = Step<'_>> {
         let mut open = vec![(ROOT, self.children(ROOT))];
         std::iter::from_fn(move || {
             let (folder, children) = open.last_mut()?;
@@ -88,7 +88,7 @@ impl Tree {
     }
 
     /// Returns the tree without all that is neither below this path nor on the way to it.
-    pub fn only(&self, path: &[Blob]) -> Cow<'_, Tree> {
+    pub(crate) fn only(&self, path: &[Blob]) -> Cow<'_, Tree> {
         if path.is_empty() {
             return Cow::Borrowed(self);
         }
@@ -114,7 +114,7 @@ impl Tree {
     }
 
     /// For each file, returns a file of `old` that has the same path. No file of `old` is used twice.
-    pub fn match_files(&self, old: &Tree) -> BTreeMap<FileId, FileId> {
+    pub(crate) fn match_files(&self, old: &Tree) -> BTreeMap<FileId, FileId> {
         let mut folders = BTreeMap::from([(ROOT, ROOT)]);
         let (mut files, mut used) = (BTreeMap::new(), BTreeSet::new());
 

@@ -17,7 +17,7 @@ use crate::record::invalid;
 use crate::store::Reader;
 
 /// Answers until the leader ends the stream. `follows` says whether this copy still has its role.
-pub async fn serve(
+pub(crate) async fn serve(
     reader: io::Result<Reader>,
     follows: impl Fn() -> bool,
     mut stream: BoxStream,

@@ -13,7 +13,7 @@ use minicloud_client::ERROR_TRAILER;
 use minicloud_client::types::{ErrorBody, ErrorKind};
 
 /// An error must be the last of the pieces.
-pub fn response(
+pub(super) fn response(
     request: &HeaderMap,
     pieces: impl Stream<Item = io::Result<Bytes>> + Send + 'static,
 ) -> Response {

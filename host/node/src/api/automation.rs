@@ -25,7 +25,10 @@ use crate::manager::monitor::calculate;
     params(("service" = String, Path, description = "Name or id")),
     responses((status = 200, body = RunStarted), ApiError)
 )]
-pub async fn run(api: State, Path(name): Path<String>) -> Result<Json<RunStarted>, ApiError> {
+pub(super) async fn run(
+    api: State,
+    Path(name): Path<String>,
+) -> Result<Json<RunStarted>, ApiError> {
     let state = api.read().await?;
     let service = find(&state, &name)?;
     let index = api
@@ -59,7 +62,7 @@ pub async fn run(api: State, Path(name): Path<String>) -> Result<Json<RunStarted
     params(("service" = String, Path, description = "Name or id")),
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn pause(api: State, Path(name): Path<String>) -> Result<Json<Changed>, ApiError> {
+pub(super) async fn pause(api: State, Path(name): Path<String>) -> Result<Json<Changed>, ApiError> {
     let service = find(&api.read().await?, &name)?;
     change(
         &api,
@@ -80,7 +83,10 @@ pub async fn pause(api: State, Path(name): Path<String>) -> Result<Json<Changed>
     params(("service" = String, Path, description = "Name or id")),
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn resume(api: State, Path(name): Path<String>) -> Result<Json<Changed>, ApiError> {
+pub(super) async fn resume(
+    api: State,
+    Path(name): Path<String>,
+) -> Result<Json<Changed>, ApiError> {
     let service = find(&api.read().await?, &name)?;
     change(
         &api,
@@ -101,7 +107,7 @@ pub async fn resume(api: State, Path(name): Path<String>) -> Result<Json<Changed
     request_body = Rebalance,
     responses((status = 200, body = Vec<PlannedMove>), ApiError)
 )]
-pub async fn rebalance(
+pub(super) async fn rebalance(
     api: State,
     Body(request): Body<Rebalance>,
 ) -> Result<Json<Vec<PlannedMove>>, ApiError> {

@@ -1,6 +1,6 @@
 //! Creates backups. The response starts when this node has all components that the backup contains.
 //! The data of volumes is read while the response is sent.
-pub mod schedule;
+pub(super) mod schedule;
 
 use std::collections::BTreeMap;
 use std::io::{self, Write};
@@ -49,7 +49,7 @@ const PIECES_WAITING_MAX: usize = 4;
         ApiError
     )
 )]
-pub async fn create(
+pub(super) async fn create(
     api: State,
     headers: HeaderMap,
     Body(request): Body<CreateBackup>,

@@ -15,9 +15,9 @@ use super::{Context, Shared, State};
 use crate::manager::certificates::CertificateStore;
 use crate::manager::seal::get_or_fetch_key;
 
-pub use crate::manager::certificates::status::certificate_problem;
+pub(super) use crate::manager::certificates::status::certificate_problem;
 use crate::manager::certificates::status::{detail, new_problems};
-pub use validate::check_acme;
+pub(super) use validate::check_acme;
 
 #[utoipa::path(
     get,
@@ -28,7 +28,7 @@ pub use validate::check_acme;
     summary = "List the certificates of routes",
     responses((status = 200, body = Vec<CertificateDetail>), ApiError)
 )]
-pub async fn list(api: State) -> Result<Json<Vec<CertificateDetail>>, ApiError> {
+pub(super) async fn list(api: State) -> Result<Json<Vec<CertificateDetail>>, ApiError> {
     let state = api.read().await?;
     let key_problem = key_problem(&api, &state).await;
 
@@ -60,7 +60,7 @@ pub(super) fn listed(state: &ClusterState, now: Timestamp) -> Vec<CertificateDet
     request_body = AddCertificate,
     responses((status = 200, body = Created), ApiError)
 )]
-pub async fn add(
+pub(super) async fn add(
     api: State,
     Body(request): Body<AddCertificate>,
 ) -> Result<Json<Created>, ApiError> {
@@ -98,7 +98,7 @@ pub async fn add(
     params(("certificate" = String, Path, description = "Name or id")),
     responses((status = 200, body = CertificateDetail), ApiError)
 )]
-pub async fn inspect(
+pub(super) async fn inspect(
     api: State,
     Path(name): Path<String>,
 ) -> Result<Json<CertificateDetail>, ApiError> {
@@ -120,7 +120,10 @@ pub async fn inspect(
     params(("certificate" = String, Path, description = "Name or id")),
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn remove(api: State, Path(name): Path<String>) -> Result<Json<Changed>, ApiError> {
+pub(super) async fn remove(
+    api: State,
+    Path(name): Path<String>,
+) -> Result<Json<Changed>, ApiError> {
     let state = api.read().await?;
     let store = store(&api, &state)?;
     let row = state.find_certificate(&name)?;
@@ -143,7 +146,7 @@ pub async fn remove(api: State, Path(name): Path<String>) -> Result<Json<Changed
     summary = "Show the root of the authority for local names, and create it if there is none",
     responses((status = 200, body = CertificateDetail), ApiError)
 )]
-pub async fn authority(api: State) -> Result<Json<CertificateDetail>, ApiError> {
+pub(super) async fn authority(api: State) -> Result<Json<CertificateDetail>, ApiError> {
     let state = api.read().await?;
     let row = store(&api, &state)?
         .authority()

@@ -19,7 +19,7 @@ use crate::worker::checkup::{ask, compare_clocks};
     summary = "Check the network, the clocks, the limits, the disks and the versions of the nodes",
     responses((status = 200, body = Checkup), ApiError)
 )]
-pub async fn run(api: State) -> Result<Json<Checkup>, ApiError> {
+pub(super) async fn run(api: State) -> Result<Json<Checkup>, ApiError> {
     let state = api.cluster.get().map(|cluster| cluster.state());
     let state = state.unwrap_or_default();
 

@@ -13,7 +13,7 @@ use minicloud_core::event::Subject;
 use minicloud_core::spec::{HttpRoute, RouteRules};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum ClientVersion {
+pub(super) enum ClientVersion {
     /// The library of version 0.2 or earlier.
     V0_2,
     V0_3,
@@ -41,7 +41,7 @@ impl ClientVersion {
     }
 
     /// Whether the client can read events of this type.
-    pub fn knows(self, subject: Subject) -> bool {
+    pub(super) fn knows(self, subject: Subject) -> bool {
         let first = match subject {
             Subject::Cluster
             | Subject::Node
@@ -57,7 +57,7 @@ impl ClientVersion {
     }
 
     /// Gives routes the rules that the client has not seen. It would otherwise make them public.
-    pub fn restore_rules(self, routes: &mut [HttpRoute], stored: &[HttpRoute]) {
+    pub(super) fn restore_rules(self, routes: &mut [HttpRoute], stored: &[HttpRoute]) {
         for route in routes.iter_mut().filter(|_| self < ClientVersion::Current) {
             if let Some(old) = stored.iter().find(|old| old.name() == route.name()) {
                 if self < ClientVersion::V0_4 {
@@ -72,7 +72,7 @@ impl ClientVersion {
     }
 
     /// Removes the rules from routes if the client could not read them.
-    pub fn adapt_routes(self, routes: &mut [HttpRoute]) {
+    pub(super) fn adapt_routes(self, routes: &mut [HttpRoute]) {
         for route in routes.iter_mut().filter(|_| self < ClientVersion::Current) {
             if self < ClientVersion::V0_4 {
                 route.rules = RouteRules::default();

@@ -38,7 +38,7 @@ const API_VERSION: &str = "1";
     summary = "Show the version of this node and of its API",
     responses((status = 200, body = Version))
 )]
-pub async fn version() -> Json<Version> {
+pub(super) async fn version() -> Json<Version> {
     Json(Version {
         version: VERSION.to_owned(),
         api_version: API_VERSION.to_owned(),
@@ -56,7 +56,7 @@ pub async fn version() -> Json<Version> {
     summary = "Show this node, and what it knows about the cluster",
     responses((status = 200, body = Info))
 )]
-pub async fn info(api: State) -> Json<Info> {
+pub(super) async fn info(api: State) -> Json<Info> {
     let local = api.peers.local();
     let current = api.addresses.borrow().clone();
     let metrics = api.monitoring.port.lock().clone().transpose();
@@ -181,7 +181,7 @@ fn manager_summary(state: &ClusterState, manager: &cluster::ManagerStatus) -> Ma
     }
 }
 
-pub fn status_of(manager: &cluster::ManagerStatus) -> ManagerStatus {
+pub(super) fn status_of(manager: &cluster::ManagerStatus) -> ManagerStatus {
     if manager.leader {
         ManagerStatus::Leader
     } else if manager.reachable {
@@ -221,7 +221,10 @@ fn add_view(info: &mut Info, api: &Context) {
     params(("role" = String, Path, description = "`worker` or `manager`")),
     responses((status = 200, body = JoinToken), ApiError)
 )]
-pub async fn join_token(api: State, Path(role): Path<String>) -> Result<Json<JoinToken>, ApiError> {
+pub(super) async fn join_token(
+    api: State,
+    Path(role): Path<String>,
+) -> Result<Json<JoinToken>, ApiError> {
     let role = parse_role(&role)?;
     let token = api.cluster()?.join_token(role).await?;
     api.record("join-token", &role.to_string()).await;
@@ -237,7 +240,7 @@ pub async fn join_token(api: State, Path(role): Path<String>) -> Result<Json<Joi
     params(("role" = String, Path, description = "`worker` or `manager`")),
     responses((status = 200, body = JoinToken), ApiError)
 )]
-pub async fn rotate_join_token(
+pub(super) async fn rotate_join_token(
     api: State,
     Path(role): Path<String>,
 ) -> Result<Json<JoinToken>, ApiError> {
@@ -267,7 +270,7 @@ fn parse_role(text: &str) -> Result<Role, ApiError> {
 
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
-pub struct Force {
+pub(super) struct Force {
     /// Whether to execute the request even if it would otherwise be rejected.
     #[serde(default)]
     pub force: bool,
@@ -284,7 +287,7 @@ pub struct Force {
     params(Force),
     responses((status = 200, body = Left), ApiError)
 )]
-pub async fn leave(
+pub(super) async fn leave(
     api: State,
     client: ClientVersion,
     Params(Force { force }): Params<Force>,
@@ -364,7 +367,7 @@ async fn demote_self(api: &Context, cluster: &Cluster) -> Option<String> {
     summary = "Stop this node gracefully",
     responses((status = 200, body = ()))
 )]
-pub async fn stop(api: State) -> Json<()> {
+pub(super) async fn stop(api: State) -> Json<()> {
     if api.user().is_some() {
         api.record("stop", &api.hostname).await;
     }

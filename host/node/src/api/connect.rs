@@ -23,7 +23,7 @@ use super::{Context, State, upgrade};
 
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
-pub struct Target {
+pub(super) struct Target {
     /// A name or an IP address on the network.
     host: String,
     port: u16,
@@ -38,7 +38,7 @@ pub struct Target {
     params(("network" = String, Path, description = "Name or id"), Target),
     responses((status = 101, description = "The connection is now the raw stream"), ApiError)
 )]
-pub async fn connect(
+pub(super) async fn connect(
     api: State,
     Path(network): Path<String>,
     Params(target): Params<Target>,
@@ -58,7 +58,7 @@ pub async fn connect(
     params(("service" = String, Path, description = "Name or id")),
     responses((status = 101, description = "The connection is now the raw stream"), ApiError)
 )]
-pub async fn to_service(
+pub(super) async fn to_service(
     api: State,
     Path(name): Path<String>,
     request: Request,

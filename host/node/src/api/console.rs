@@ -34,7 +34,7 @@ use crate::worker::session::serve_within;
     params(("service" = String, Path, description = "Name or id")),
     responses((status = 101, description = "The connection is now the raw stream"), ApiError)
 )]
-pub async fn attach(
+pub(super) async fn attach(
     api: State,
     Path(name): Path<String>,
     request: Request,

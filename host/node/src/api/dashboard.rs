@@ -10,7 +10,7 @@
 //! neither a forged request nor a name that resolves to this machine gains anything.
 pub(super) mod endpoints;
 mod page;
-pub mod session;
+pub(super) mod session;
 
 use std::convert::Infallible;
 use std::io;
@@ -66,7 +66,7 @@ pub(super) struct Dashboard {
 pub(crate) struct DashboardService(pub Arc<RemoteApi>);
 
 impl Dashboard {
-    pub async fn answer(self, request: Request, client: IpAddr, way: Way) -> Response {
+    pub(super) async fn answer(self, request: Request, client: IpAddr, way: Way) -> Response {
         let mut request =
             request.map(|body| Body::new(Limited::new(body, DASHBOARD_BODY_BYTES_MAX)));
         let mut response = if self.shared.cluster.get().is_none() {
@@ -141,7 +141,7 @@ impl StreamService for DashboardService {
     summary = "Open a raw stream on which this manager serves the dashboard",
     responses((status = 101, description = "The connection is now the raw stream"), ApiError)
 )]
-pub async fn connect(api: State, request: Request) -> Result<Response, ApiError> {
+pub(super) async fn connect(api: State, request: Request) -> Result<Response, ApiError> {
     upgrade::check(&request)?;
     api.cluster()?;
     let dashboard = api

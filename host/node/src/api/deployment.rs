@@ -3,7 +3,7 @@
 //! `request` turns a request into the row of a deployment. `manager::deployments` carries it out.
 mod chores;
 mod databases;
-pub mod differences;
+pub(super) mod differences;
 pub(super) mod request;
 pub(super) mod rerun;
 
@@ -38,7 +38,7 @@ use crate::manager::deployments::drive_deployments;
     params(("stack" = String, Path, description = "Name"), DeploymentQuery),
     responses((status = 200, body = Vec<DeploymentSummary>), ApiError)
 )]
-pub async fn list(
+pub(super) async fn list(
     api: State,
     Path(stack): Path<String>,
     Params(query): Params<DeploymentQuery>,
@@ -79,7 +79,7 @@ pub async fn list(
     request_body = CreateDeployment,
     responses((status = 200, body = DeploymentSummary), ApiError)
 )]
-pub async fn create(
+pub(super) async fn create(
     api: State,
     Path(stack): Path<String>,
     Body(request): Body<CreateDeployment>,
@@ -106,7 +106,7 @@ pub async fn create(
     request_body = RollbackStack,
     responses((status = 200, body = DeploymentSummary), ApiError)
 )]
-pub async fn rollback(
+pub(super) async fn rollback(
     api: State,
     Path(stack): Path<String>,
     Body(request): Body<RollbackStack>,
@@ -140,7 +140,7 @@ pub async fn rollback(
     params(("stack" = String, Path, description = "Name"), CancelQuery),
     responses((status = 200, body = DeploymentSummary), ApiError)
 )]
-pub async fn cancel(
+pub(super) async fn cancel(
     api: State,
     Path(stack): Path<String>,
     Params(query): Params<CancelQuery>,
@@ -186,7 +186,10 @@ pub async fn cancel(
     params(("stack" = String, Path, description = "Name")),
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn forget(api: State, Path(stack): Path<String>) -> Result<Json<Changed>, ApiError> {
+pub(super) async fn forget(
+    api: State,
+    Path(stack): Path<String>,
+) -> Result<Json<Changed>, ApiError> {
     if read_own(&api, &stack)
         .await?
         .preview_named(&stack)

@@ -129,7 +129,7 @@ impl IntoResponse for ApiError {
     }
 }
 
-pub async fn no_such_path(uri: Uri) -> ApiError {
+pub(super) async fn no_such_path(uri: Uri) -> ApiError {
     let path = uri.path();
     // A script with an unset variable sends `/v1/services/`.
     let has_empty_name = path.starts_with("/v1/") && path[4..].ends_with('/');
@@ -140,7 +140,7 @@ pub async fn no_such_path(uri: Uri) -> ApiError {
     })
 }
 
-pub async fn no_such_method(method: Method, uri: Uri) -> ApiError {
+pub(super) async fn no_such_method(method: Method, uri: Uri) -> ApiError {
     ApiError::invalid(format!(
         "{} does not support the method {method}; see /openapi.json",
         uri.path()

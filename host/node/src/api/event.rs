@@ -37,7 +37,7 @@ use super::{State, lines};
         ApiError
     )
 )]
-pub async fn events(
+pub(super) async fn events(
     api: State,
     client: ClientVersion,
     Params(query): Params<EventQuery>,

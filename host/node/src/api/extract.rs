@@ -12,7 +12,7 @@ use super::error::ApiError;
 use crate::limits::API_BODY_BYTES_MAX;
 
 /// The JSON body of a request.
-pub struct Body<T>(pub T);
+pub(super) struct Body<T>(pub T);
 
 impl<S: Send + Sync, T: DeserializeOwned> FromRequest<S> for Body<T> {
     type Rejection = ApiError;
@@ -29,7 +29,7 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequest<S> for Body<T> {
 }
 
 /// Returns the body as it is. `bytes_max` is the limit of the path, which the error names.
-pub async fn raw<S: Send + Sync>(
+pub(super) async fn raw<S: Send + Sync>(
     request: Request,
     state: &S,
     bytes_max: usize,
@@ -55,7 +55,7 @@ pub async fn raw<S: Send + Sync>(
 }
 
 /// The parameters in the query of a request.
-pub struct Params<T>(pub T);
+pub(super) struct Params<T>(pub T);
 
 impl<S: Send + Sync, T: DeserializeOwned> FromRequestParts<S> for Params<T> {
     type Rejection = ApiError;

@@ -1,7 +1,7 @@
 //! Secrets and configs, which have the same requests. This node encrypts a secret before it
 //! proposes the command, and never returns the content again.
-pub mod config;
-pub mod secret;
+pub(super) mod config;
+pub(super) mod secret;
 
 use std::sync::Arc;
 

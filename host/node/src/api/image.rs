@@ -25,7 +25,7 @@ use crate::worker::images::{Named, StoredImage, referred};
     summary = "List the components on this node, once for each name",
     responses((status = 200, body = Vec<ImageSummary>), ApiError)
 )]
-pub async fn list(api: State) -> Result<Json<Vec<ImageSummary>>, ApiError> {
+pub(super) async fn list(api: State) -> Result<Json<Vec<ImageSummary>>, ApiError> {
     let images = all_images(&api).await?;
     Ok(Json(images.into_iter().map(summary).collect()))
 }
@@ -39,7 +39,7 @@ pub async fn list(api: State) -> Result<Json<Vec<ImageSummary>>, ApiError> {
     params(InspectImage),
     responses((status = 200, body = ImageDetail), ApiError)
 )]
-pub async fn inspect(
+pub(super) async fn inspect(
     api: State,
     Params(query): Params<InspectImage>,
 ) -> Result<Json<ImageDetail>, ApiError> {
@@ -106,7 +106,7 @@ pub async fn inspect(
     request_body = TagImage,
     responses((status = 200, body = ImageSummary), ApiError)
 )]
-pub async fn tag(
+pub(super) async fn tag(
     api: State,
     Body(request): Body<TagImage>,
 ) -> Result<Json<ImageSummary>, ApiError> {
@@ -140,7 +140,7 @@ pub async fn tag(
     params(ImageName),
     responses((status = 200, body = RemovedImage), ApiError)
 )]
-pub async fn remove(
+pub(super) async fn remove(
     api: State,
     Params(query): Params<ImageName>,
 ) -> Result<Json<RemovedImage>, ApiError> {
@@ -183,7 +183,7 @@ pub async fn remove(
     summary = "Remove the components on this node that have no name and that no service uses",
     responses((status = 200, body = PrunedImages), ApiError)
 )]
-pub async fn prune(api: State) -> Result<Json<PrunedImages>, ApiError> {
+pub(super) async fn prune(api: State) -> Result<Json<PrunedImages>, ApiError> {
     let state = api.read().await?;
     let removed = api
         .images

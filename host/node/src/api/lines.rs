@@ -15,7 +15,7 @@ const LINES_WAITING_MAX: usize = 64;
 
 /// Returns a response with the lines that `send_lines` sends. It runs in its own Tokio task, and
 /// waits if the client reads slowly.
-pub fn response<F>(send_lines: impl FnOnce(mpsc::Sender<Bytes>) -> F) -> Response
+pub(super) fn response<F>(send_lines: impl FnOnce(mpsc::Sender<Bytes>) -> F) -> Response
 where
     F: Future<Output = ()> + Send + 'static,
 {
@@ -28,7 +28,7 @@ where
 }
 
 /// Returns a line that contains `value` as JSON.
-pub fn line(value: &impl Serialize) -> Bytes {
+pub(super) fn line(value: &impl Serialize) -> Bytes {
     let mut bytes = serde_json::to_vec(value).expect("all types of the API can be written as JSON");
     bytes.push(b'\n');
     bytes.into()

@@ -22,7 +22,7 @@ pub(super) struct ApiListener {
 }
 
 impl ApiListener {
-    pub fn new(listener: UnixListener) -> ApiListener {
+    pub(super) fn new(listener: UnixListener) -> ApiListener {
         ApiListener {
             listener,
             permits: Arc::new(Semaphore::new(API_CONNECTIONS_MAX)),

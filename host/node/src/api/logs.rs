@@ -79,7 +79,7 @@ impl Subject {
         ApiError
     )
 )]
-pub async fn of_service(
+pub(super) async fn of_service(
     api: State,
     Path(name): Path<String>,
     Params(query): Params<LogQuery>,

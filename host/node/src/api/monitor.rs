@@ -4,12 +4,12 @@
 //! The endpoints use the state of this manager without asking the leader, because users call them when something
 //! is wrong.
 mod export;
-pub mod overview;
+pub(super) mod overview;
 mod port;
-pub mod profile;
-pub mod settings;
-pub mod tap;
-pub mod why;
+pub(super) mod profile;
+pub(super) mod settings;
+pub(super) mod tap;
+pub(super) mod why;
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -35,7 +35,7 @@ pub(super) struct Monitoring {
 }
 
 impl Monitoring {
-    pub fn new(api: &NodeApi) -> Monitoring {
+    pub(super) fn new(api: &NodeApi) -> Monitoring {
         let service = &api.monitor;
         let monitor = Monitor {
             cluster: api.cluster.clone(),

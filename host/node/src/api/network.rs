@@ -26,7 +26,7 @@ const SCOPE: &str = "cluster";
     summary = "List the networks",
     responses((status = 200, body = Vec<NetworkSummary>), ApiError)
 )]
-pub async fn list(api: State) -> Result<Json<Vec<NetworkSummary>>, ApiError> {
+pub(super) async fn list(api: State) -> Result<Json<Vec<NetworkSummary>>, ApiError> {
     let state = api.read().await?;
     let mut networks: Vec<&Arc<Network>> = state.networks.values().collect();
     networks.sort_by(|a, b| a.spec.name.cmp(&b.spec.name));
@@ -43,7 +43,7 @@ pub async fn list(api: State) -> Result<Json<Vec<NetworkSummary>>, ApiError> {
     request_body = CreateNetwork,
     responses((status = 200, body = Created), ApiError)
 )]
-pub async fn create(
+pub(super) async fn create(
     api: State,
     Body(request): Body<CreateNetwork>,
 ) -> Result<Json<Created>, ApiError> {
@@ -89,7 +89,7 @@ pub async fn create(
     params(("network" = String, Path, description = "Name or id")),
     responses((status = 200, body = NetworkDetail), ApiError)
 )]
-pub async fn inspect(
+pub(super) async fn inspect(
     api: State,
     Path(name): Path<String>,
 ) -> Result<Json<NetworkDetail>, ApiError> {
@@ -126,7 +126,10 @@ pub async fn inspect(
     params(("network" = String, Path, description = "Name or id")),
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn remove(api: State, Path(name): Path<String>) -> Result<Json<Changed>, ApiError> {
+pub(super) async fn remove(
+    api: State,
+    Path(name): Path<String>,
+) -> Result<Json<Changed>, ApiError> {
     api.commit_from(|state| {
         let id = state.find_network(&name)?.id;
         Ok(Command::RemoveNetwork { id })

@@ -24,7 +24,7 @@ use crate::limits::PROMOTION_WAIT;
     summary = "List the nodes of the cluster",
     responses((status = 200, body = Vec<NodeSummary>), ApiError)
 )]
-pub async fn list(api: State) -> Result<Json<Vec<NodeSummary>>, ApiError> {
+pub(super) async fn list(api: State) -> Result<Json<Vec<NodeSummary>>, ApiError> {
     let state = api.read().await?;
     let managers = managers(&api).await?;
     let nodes = state.nodes.values();
@@ -42,7 +42,10 @@ pub async fn list(api: State) -> Result<Json<Vec<NodeSummary>>, ApiError> {
     params(("node" = String, Path, description = "Id, hostname, or `self`")),
     responses((status = 200, body = NodeDetail), ApiError)
 )]
-pub async fn inspect(api: State, Path(name): Path<String>) -> Result<Json<NodeDetail>, ApiError> {
+pub(super) async fn inspect(
+    api: State,
+    Path(name): Path<String>,
+) -> Result<Json<NodeDetail>, ApiError> {
     let state = api.read().await?;
     let node = find(&api, &state, &name)?;
     let managers = managers(&api).await?;
@@ -70,7 +73,7 @@ pub async fn inspect(api: State, Path(name): Path<String>) -> Result<Json<NodeDe
     request_body = NodeChange,
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn update(
+pub(super) async fn update(
     api: State,
     Path(name): Path<String>,
     Body(change): Body<NodeChange>,
@@ -91,7 +94,10 @@ pub async fn update(
     params(("node" = String, Path, description = "Id, hostname, or `self`")),
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn promote(api: State, Path(name): Path<String>) -> Result<Json<Changed>, ApiError> {
+pub(super) async fn promote(
+    api: State,
+    Path(name): Path<String>,
+) -> Result<Json<Changed>, ApiError> {
     let change = NodeChange {
         role: Some(Role::Manager),
         ..NodeChange::default()
@@ -108,7 +114,10 @@ pub async fn promote(api: State, Path(name): Path<String>) -> Result<Json<Change
     params(("node" = String, Path, description = "Id, hostname, or `self`")),
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn demote(api: State, Path(name): Path<String>) -> Result<Json<Changed>, ApiError> {
+pub(super) async fn demote(
+    api: State,
+    Path(name): Path<String>,
+) -> Result<Json<Changed>, ApiError> {
     let change = NodeChange {
         role: Some(Role::Worker),
         ..NodeChange::default()
@@ -125,7 +134,7 @@ pub async fn demote(api: State, Path(name): Path<String>) -> Result<Json<Changed
     params(("node" = String, Path, description = "Id, hostname, or `self`"), Force),
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn remove(
+pub(super) async fn remove(
     api: State,
     Path(name): Path<String>,
     Params(Force { force }): Params<Force>,
@@ -148,7 +157,11 @@ pub async fn remove(
 }
 
 /// Finds a node by its id or hostname, or this node if `name` is `self`.
-pub fn find<'a>(api: &Context, state: &'a ClusterState, name: &str) -> Result<&'a Node, ApiError> {
+pub(super) fn find<'a>(
+    api: &Context,
+    state: &'a ClusterState,
+    name: &str,
+) -> Result<&'a Node, ApiError> {
     if name != "self" {
         return Ok(state.find_node(name)?);
     }

@@ -35,7 +35,7 @@ use crate::limits::DEPLOYMENT_POLL_WAIT;
     params(PreviewQuery),
     responses((status = 200, body = Vec<PreviewSummary>), ApiError)
 )]
-pub async fn list(
+pub(super) async fn list(
     api: State,
     Params(query): Params<PreviewQuery>,
 ) -> Result<Json<Vec<PreviewSummary>>, ApiError> {
@@ -86,7 +86,7 @@ pub async fn list(
     request_body = DeployPreview,
     responses((status = 200, body = PreviewSummary), ApiError)
 )]
-pub async fn deploy(
+pub(super) async fn deploy(
     api: State,
     Path(origin): Path<String>,
     Body(request): Body<DeployPreview>,
@@ -125,7 +125,7 @@ pub async fn deploy(
     request_body = UpdatePreview,
     responses((status = 200, body = PreviewSummary), ApiError)
 )]
-pub async fn update(
+pub(super) async fn update(
     api: State,
     Path((origin, name)): Path<(String, String)>,
     Body(request): Body<UpdatePreview>,
@@ -158,7 +158,7 @@ pub async fn update(
     ),
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn remove(
+pub(super) async fn remove(
     api: State,
     Path((origin, name)): Path<(String, String)>,
 ) -> Result<Json<Changed>, ApiError> {
@@ -175,7 +175,7 @@ pub async fn remove(
     summary = "Show the domain of previews, and what those of each stack may do",
     responses((status = 200, body = PreviewSettings), ApiError)
 )]
-pub async fn settings(api: State) -> Result<Json<PreviewSettings>, ApiError> {
+pub(super) async fn settings(api: State) -> Result<Json<PreviewSettings>, ApiError> {
     Ok(Json(PreviewSettings::clone(
         &api.read().await?.preview_settings(),
     )))
@@ -192,7 +192,7 @@ pub async fn settings(api: State) -> Result<Json<PreviewSettings>, ApiError> {
     request_body = Allowance,
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn allow(
+pub(super) async fn allow(
     api: State,
     Path(stack): Path<String>,
     Body(allowance): Body<Allowance>,

@@ -28,7 +28,7 @@ use crate::manager::upgrade::statuses;
     request_body(content = Vec<u8>, content_type = "application/octet-stream"),
     responses((status = 200, body = UpgradeProgress), ApiError)
 )]
-pub async fn begin(api: State, request: Request) -> Result<Json<UpgradeProgress>, ApiError> {
+pub(super) async fn begin(api: State, request: Request) -> Result<Json<UpgradeProgress>, ApiError> {
     let mut body = request.into_body().into_data_stream();
     let id = api.random_id();
     let file = StreamReader::new((&mut body).map_err(io::Error::other));
@@ -57,7 +57,7 @@ pub async fn begin(api: State, request: Request) -> Result<Json<UpgradeProgress>
     summary = "Show the progress of the latest upgrade",
     responses((status = 200, body = Option<UpgradeProgress>), ApiError)
 )]
-pub async fn progress(api: State) -> Result<Json<Option<UpgradeProgress>>, ApiError> {
+pub(super) async fn progress(api: State) -> Result<Json<Option<UpgradeProgress>>, ApiError> {
     let state = api.read().await?;
     let Some(upgrade) = state.upgrade() else {
         return Ok(Json(None));
@@ -89,7 +89,7 @@ pub async fn progress(api: State) -> Result<Json<Option<UpgradeProgress>>, ApiEr
     summary = "Make the running upgrade go back to the old program",
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn abort(api: State) -> Result<Json<Changed>, ApiError> {
+pub(super) async fn abort(api: State) -> Result<Json<Changed>, ApiError> {
     let state = api.read().await?;
     let upgrade = match state.running_upgrade() {
         Some(upgrade) if matches!(upgrade.phase, Phase::Distributing | Phase::Advancing) => upgrade,

@@ -14,7 +14,7 @@ use super::usage::{Query, QueryAnswer};
 use crate::limits::{HTTPS_SETTINGS_POLL_INTERVAL, HTTPS_SETTINGS_WAIT};
 
 /// Refuses a published port that would take all routes away from an unprivileged node.
-pub async fn check_fallback(
+pub(super) async fn check_fallback(
     api: &Context,
     state: &ClusterState,
     spec: &ServiceSpec,
@@ -50,7 +50,11 @@ pub async fn check_fallback(
 }
 
 /// Waits until the nodes have the settings that were written at `index`, and returns their problems.
-pub async fn warnings_after(api: &Context, state: &ClusterState, index: Index) -> Vec<String> {
+pub(super) async fn warnings_after(
+    api: &Context,
+    state: &ClusterState,
+    index: Index,
+) -> Vec<String> {
     if state.route_hosts().is_empty() {
         return Vec::new();
     }
@@ -66,7 +70,7 @@ pub async fn warnings_after(api: &Context, state: &ClusterState, index: Index) -
 }
 
 /// Returns the port for HTTPS of this node, or else of another one that answers for routes.
-pub async fn https_port(api: &Context, state: &ClusterState) -> Option<u16> {
+pub(super) async fn https_port(api: &Context, state: &ClusterState) -> Option<u16> {
     let statuses = statuses(api, state).await;
     let mut own_first = statuses
         .get(&api.own_id())
@@ -75,7 +79,7 @@ pub async fn https_port(api: &Context, state: &ClusterState) -> Option<u16> {
     own_first.find_map(|status| status.https_port)
 }
 
-pub fn queries(state: &ClusterState, hosts: Vec<String>) -> BTreeMap<NodeId, Query> {
+pub(super) fn queries(state: &ClusterState, hosts: Vec<String>) -> BTreeMap<NodeId, Query> {
     let query = Query::Routes { hosts };
     let nodes = state
         .nodes
@@ -85,7 +89,7 @@ pub fn queries(state: &ClusterState, hosts: Vec<String>) -> BTreeMap<NodeId, Que
 }
 
 /// Nodes with the same problem share one line.
-pub fn node_warnings(
+pub(super) fn node_warnings(
     state: &ClusterState,
     statuses: &BTreeMap<NodeId, RouteStatus>,
 ) -> Vec<String> {

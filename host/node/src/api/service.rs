@@ -6,7 +6,7 @@ mod progress;
 pub(super) mod rollback;
 mod routes;
 mod sharing;
-pub mod usage;
+pub(super) mod usage;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -36,7 +36,7 @@ use crate::manager::progress::{desired_tasks, job_count, jobs};
 pub(super) use routes::url;
 
 // The router needs the handlers and the types that `utoipa::path` generates for them.
-pub use declare::{__path_check, __path_declare, check, declare, described_spec};
+pub(super) use declare::{__path_check, __path_declare, check, declare, described_spec};
 
 #[utoipa::path(
     get,
@@ -46,7 +46,7 @@ pub use declare::{__path_check, __path_declare, check, declare, described_spec};
     summary = "List the services",
     responses((status = 200, body = Vec<ServiceSummary>), ApiError)
 )]
-pub async fn list(
+pub(super) async fn list(
     api: State,
     client: ClientVersion,
 ) -> Result<Json<Vec<ServiceSummary>>, ApiError> {
@@ -76,7 +76,7 @@ pub async fn list(
     request_body = CreateService,
     responses((status = 200, body = Created), ApiError)
 )]
-pub async fn create(
+pub(super) async fn create(
     api: State,
     Body(request): Body<CreateService>,
 ) -> Result<Json<Created>, ApiError> {
@@ -120,7 +120,7 @@ pub async fn create(
     params(("service" = String, Path, description = "Name or id")),
     responses((status = 200, body = ServiceDetail), ApiError)
 )]
-pub async fn inspect(
+pub(super) async fn inspect(
     api: State,
     client: ClientVersion,
     Path(name): Path<String>,
@@ -181,7 +181,7 @@ pub async fn inspect(
     request_body = UpdateService,
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn update(
+pub(super) async fn update(
     api: State,
     client: ClientVersion,
     Path(name): Path<String>,
@@ -234,7 +234,7 @@ pub async fn update(
     request_body = RollbackService,
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn rollback(
+pub(super) async fn rollback(
     api: State,
     client: ClientVersion,
     Path(name): Path<String>,
@@ -288,7 +288,10 @@ fn tries_max(version: Option<Index>) -> usize {
     params(("service" = String, Path, description = "Name or id")),
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn remove(api: State, Path(name): Path<String>) -> Result<Json<Changed>, ApiError> {
+pub(super) async fn remove(
+    api: State,
+    Path(name): Path<String>,
+) -> Result<Json<Changed>, ApiError> {
     api.commit_from(|state| {
         let id = state.find_service(&name)?.id;
         Ok(Command::RemoveService { id })
@@ -305,7 +308,7 @@ pub async fn remove(api: State, Path(name): Path<String>) -> Result<Json<Changed
     request_body = ScaleServices,
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn scale(
+pub(super) async fn scale(
     api: State,
     Body(request): Body<ScaleServices>,
 ) -> Result<Json<Changed>, ApiError> {
@@ -348,7 +351,7 @@ pub async fn scale(
         ApiError
     )
 )]
-pub async fn watch(api: State, Path(name): Path<String>) -> Result<Response, ApiError> {
+pub(super) async fn watch(api: State, Path(name): Path<String>) -> Result<Response, ApiError> {
     progress::watch(api, &name).await
 }
 
@@ -361,14 +364,20 @@ pub async fn watch(api: State, Path(name): Path<String>) -> Result<Response, Api
     params(("service" = String, Path, description = "Name or id")),
     responses((status = 200, body = ServiceUsage), ApiError)
 )]
-pub async fn usage(api: State, Path(name): Path<String>) -> Result<Json<ServiceUsage>, ApiError> {
+pub(super) async fn usage(
+    api: State,
+    Path(name): Path<String>,
+) -> Result<Json<ServiceUsage>, ApiError> {
     let state = api.read().await?;
     let service = find_any(&state, &name)?;
     Ok(Json(usage::of_service(&api, &state, service).await))
 }
 
 /// Finds a service by its name or id, even if it is being removed.
-pub fn find_any<'a>(state: &'a ClusterState, name: &str) -> Result<&'a Arc<Service>, ApiError> {
+pub(super) fn find_any<'a>(
+    state: &'a ClusterState,
+    name: &str,
+) -> Result<&'a Arc<Service>, ApiError> {
     match state.find_service(name) {
         Ok(service) => Ok(service),
         Err(rejection) => state

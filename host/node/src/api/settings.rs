@@ -28,7 +28,7 @@ use super::route_ports::warnings_after;
     request_body = UpdateCluster,
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn update(
+pub(super) async fn update(
     api: State,
     Body(request): Body<UpdateCluster>,
 ) -> Result<Json<Changed>, ApiError> {
@@ -45,7 +45,7 @@ pub async fn update(
     request_body = UpdateSettings,
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn change(
+pub(super) async fn change(
     api: State,
     Body(mut request): Body<UpdateSettings>,
 ) -> Result<Json<Changed>, ApiError> {

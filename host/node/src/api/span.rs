@@ -5,7 +5,7 @@ use axum::response::Response;
 use tracing::{Instrument, debug, debug_span};
 
 /// The span lacks the query, which can contain secrets.
-pub async fn in_span(request: Request, next: Next) -> Response {
+pub(super) async fn in_span(request: Request, next: Next) -> Response {
     let span = debug_span!("api", method = %request.method(), path = ?request.uri().path());
     let response = next.run(request).instrument(span.clone()).await;
 

@@ -68,7 +68,7 @@ struct Cell {
     request_body = RunSql,
     responses((status = 200, body = SqlResult), ApiError)
 )]
-pub async fn run(
+pub(super) async fn run(
     api: State,
     Path(name): Path<String>,
     Body(request): Body<RunSql>,

@@ -27,7 +27,7 @@ use crate::limits::SSO_SESSION_LIFE_MAX;
     summary = "Show the provider and the rules of single sign-on, and who is signed in",
     responses((status = 200, body = SsoSummary), ApiError)
 )]
-pub async fn show(api: State) -> Result<Json<SsoSummary>, ApiError> {
+pub(super) async fn show(api: State) -> Result<Json<SsoSummary>, ApiError> {
     let state = api.read().await?;
     let mut people: BTreeMap<&str, SignedIn> = BTreeMap::new();
     for session in state.signed_in(api.clock.now()) {
@@ -69,7 +69,7 @@ pub async fn show(api: State) -> Result<Json<SsoSummary>, ApiError> {
     request_body = SetProvider,
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn set_provider(
+pub(super) async fn set_provider(
     api: State,
     Body(request): Body<SetProvider>,
 ) -> Result<Json<Changed>, ApiError> {
@@ -118,7 +118,7 @@ pub async fn set_provider(
     summary = "Turn single sign-on off, and end the sessions of all people; the rules stay",
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn remove_provider(api: State) -> Result<Json<Changed>, ApiError> {
+pub(super) async fn remove_provider(api: State) -> Result<Json<Changed>, ApiError> {
     read(&api).await?;
     api.commit(SsoCommand::SetProvider(None).into()).await
 }
@@ -133,7 +133,10 @@ pub async fn remove_provider(api: State) -> Result<Json<Changed>, ApiError> {
     request_body = SsoRule,
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn put_rule(api: State, Body(rule): Body<SsoRule>) -> Result<Json<Changed>, ApiError> {
+pub(super) async fn put_rule(
+    api: State,
+    Body(rule): Body<SsoRule>,
+) -> Result<Json<Changed>, ApiError> {
     let state = read(&api).await?;
     let mut changed = api.commit(SsoCommand::PutRule(rule).into()).await?;
     if state.sso().provider.is_none() {
@@ -154,7 +157,7 @@ pub async fn put_rule(api: State, Body(rule): Body<SsoRule>) -> Result<Json<Chan
     params(SsoName),
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn remove_rule(
+pub(super) async fn remove_rule(
     api: State,
     Params(query): Params<SsoName>,
 ) -> Result<Json<Changed>, ApiError> {
@@ -173,7 +176,10 @@ pub async fn remove_rule(
     params(SsoName),
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn revoke(api: State, Params(query): Params<SsoName>) -> Result<Json<Changed>, ApiError> {
+pub(super) async fn revoke(
+    api: State,
+    Params(query): Params<SsoName>,
+) -> Result<Json<Changed>, ApiError> {
     let state = read(&api).await?;
     let mut people = state
         .signed_in(api.clock.now())

@@ -28,7 +28,10 @@ use crate::api::usage::{Query, QueryAnswer};
     params(StatsQuery),
     responses((status = 200, body = Stats), ApiError)
 )]
-pub async fn stats(api: State, Params(query): Params<StatsQuery>) -> Result<Json<Stats>, ApiError> {
+pub(super) async fn stats(
+    api: State,
+    Params(query): Params<StatsQuery>,
+) -> Result<Json<Stats>, ApiError> {
     let cluster = api.cluster()?;
     let state = cluster.state();
     let leader = cluster.leadership().borrow().leader;

@@ -15,7 +15,7 @@ use minicloud_node_network::ingress::UnboundPort;
 use super::error::ApiError;
 use super::{Context, State, node, service};
 use crate::api::usage::{Query, QueryAnswer};
-pub use crate::manager::progress::task::{node_name, slot_number, suspicion};
+pub(super) use crate::manager::progress::task::{node_name, slot_number, suspicion};
 
 #[utoipa::path(
     get,
@@ -25,7 +25,7 @@ pub use crate::manager::progress::task::{node_name, slot_number, suspicion};
     summary = "List the tasks",
     responses((status = 200, body = Vec<TaskSummary>), ApiError)
 )]
-pub async fn list(api: State) -> Result<Json<Vec<TaskSummary>>, ApiError> {
+pub(super) async fn list(api: State) -> Result<Json<Vec<TaskSummary>>, ApiError> {
     let state = api.read().await?;
     let tasks = state.tasks.values().cloned().collect();
     Ok(Json(summaries(&api, &state, tasks).await))
@@ -40,7 +40,10 @@ pub async fn list(api: State) -> Result<Json<Vec<TaskSummary>>, ApiError> {
     params(("task" = String, Path, description = "Id, or `service.slot`")),
     responses((status = 200, body = TaskSummary), ApiError)
 )]
-pub async fn inspect(api: State, Path(name): Path<String>) -> Result<Json<TaskSummary>, ApiError> {
+pub(super) async fn inspect(
+    api: State,
+    Path(name): Path<String>,
+) -> Result<Json<TaskSummary>, ApiError> {
     let state = api.read().await?;
     let task = state.find_task(&name)?;
     let unbound = unbound_ports(&api, &state, std::slice::from_ref(task)).await;
@@ -58,7 +61,7 @@ pub async fn inspect(api: State, Path(name): Path<String>) -> Result<Json<TaskSu
     params(("service" = String, Path, description = "Name or id")),
     responses((status = 200, body = Vec<TaskSummary>), ApiError)
 )]
-pub async fn of_service(
+pub(super) async fn of_service(
     api: State,
     Path(name): Path<String>,
 ) -> Result<Json<Vec<TaskSummary>>, ApiError> {
@@ -77,7 +80,7 @@ pub async fn of_service(
     params(("node" = String, Path, description = "Id, hostname, or `self`")),
     responses((status = 200, body = Vec<TaskSummary>), ApiError)
 )]
-pub async fn of_node(
+pub(super) async fn of_node(
     api: State,
     Path(name): Path<String>,
 ) -> Result<Json<Vec<TaskSummary>>, ApiError> {
@@ -158,7 +161,7 @@ async fn unbound_ports(
 
 /// Asks the nodes for the published ports that they could not open. Nodes that are not ready are
 /// not asked.
-pub async fn ports_of(
+pub(super) async fn ports_of(
     api: &Context,
     state: &ClusterState,
     nodes: impl Iterator<Item = NodeId>,

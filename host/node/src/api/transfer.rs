@@ -35,7 +35,10 @@ use crate::worker::images::{ImageError, Named};
         ApiError
     )
 )]
-pub async fn pull(api: State, Body(request): Body<TransferImage>) -> Result<Response, ApiError> {
+pub(super) async fn pull(
+    api: State,
+    Body(request): Body<TransferImage>,
+) -> Result<Response, ApiError> {
     let reference = parse_with_registry(&request.image, OciError::PullNamesNoRegistry)?;
     api.cluster()?;
     check_registry(&api, &reference).await?;
@@ -69,7 +72,10 @@ pub async fn pull(api: State, Body(request): Body<TransferImage>) -> Result<Resp
         ApiError
     )
 )]
-pub async fn push(api: State, Body(request): Body<TransferImage>) -> Result<Response, ApiError> {
+pub(super) async fn push(
+    api: State,
+    Body(request): Body<TransferImage>,
+) -> Result<Response, ApiError> {
     let reference = parse_with_registry(&request.image, OciError::NoRegistry)?;
     let (_, digest, defaults) = image::find(&api, &request.image).await?;
     api.check_image(&request.image, digest)?;
@@ -88,7 +94,7 @@ pub async fn push(api: State, Body(request): Body<TransferImage>) -> Result<Resp
 /// A name with a registry refers to the current image in the registry. If the registry is not
 /// available, the image that has this name on the node is used, with a warning. Other names and
 /// digests refer to images in the cluster. `shown` is the text that is shown instead of a digest.
-pub async fn resolve(
+pub(super) async fn resolve(
     api: &Context,
     image: &str,
     shown: Option<&str>,

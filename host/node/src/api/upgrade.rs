@@ -8,7 +8,7 @@ use minicloud_client::UPGRADE_PROTOCOL;
 use super::error::ApiError;
 
 /// Checks that the client expects a raw stream.
-pub fn check(request: &Request) -> Result<(), ApiError> {
+pub(super) fn check(request: &Request) -> Result<(), ApiError> {
     let protocol = request.headers().get(header::UPGRADE);
     if protocol.is_none_or(|protocol| protocol != UPGRADE_PROTOCOL) {
         return Err(ApiError::invalid(format!(
@@ -19,7 +19,7 @@ pub fn check(request: &Request) -> Result<(), ApiError> {
 }
 
 /// Returns the response after which the raw stream begins.
-pub fn response() -> Response {
+pub(super) fn response() -> Response {
     let mut response = Response::new(Body::empty());
     *response.status_mut() = StatusCode::SWITCHING_PROTOCOLS;
     let headers = response.headers_mut();

@@ -1,5 +1,5 @@
 //! Users, their logins, and the audit log.
-pub mod stacks;
+pub(super) mod stacks;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -38,7 +38,7 @@ const EXPIRY_MAX: Duration = Duration::from_secs(100 * 365 * 24 * 3600);
     summary = "List the users",
     responses((status = 200, body = Vec<UserSummary>), ApiError)
 )]
-pub async fn list(api: State) -> Result<Json<Vec<UserSummary>>, ApiError> {
+pub(super) async fn list(api: State) -> Result<Json<Vec<UserSummary>>, ApiError> {
     let state = api.read().await?;
     let mut users = Vec::from_iter(state.users.values().map(|user| summary(&api, user)));
     users.sort_by(|a, b| a.name.cmp(&b.name));
@@ -55,7 +55,7 @@ pub async fn list(api: State) -> Result<Json<Vec<UserSummary>>, ApiError> {
     request_body = CreateUser,
     responses((status = 200, body = ChangedUser), ApiError)
 )]
-pub async fn create(
+pub(super) async fn create(
     api: State,
     Body(request): Body<CreateUser>,
 ) -> Result<Json<ChangedUser>, ApiError> {
@@ -90,7 +90,7 @@ pub async fn create(
     request_body = UpdateUser,
     responses((status = 200, body = ChangedUser), ApiError)
 )]
-pub async fn update(
+pub(super) async fn update(
     api: State,
     Path(name): Path<String>,
     Body(request): Body<UpdateUser>,
@@ -133,7 +133,10 @@ pub async fn update(
     params(("user" = String, Path, description = "Name")),
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn remove(api: State, Path(name): Path<String>) -> Result<Json<Changed>, ApiError> {
+pub(super) async fn remove(
+    api: State,
+    Path(name): Path<String>,
+) -> Result<Json<Changed>, ApiError> {
     api.commit_from(|state| {
         let user = state.find_user(&name)?;
         check_not_caller(&api, user)?;
@@ -151,7 +154,7 @@ pub async fn remove(api: State, Path(name): Path<String>) -> Result<Json<Changed
     summary = "Show the user who sends the request; the socket of a node has none",
     responses((status = 200, body = Option<UserSummary>), ApiError)
 )]
-pub async fn own(api: State) -> Json<Option<UserSummary>> {
+pub(super) async fn own(api: State) -> Json<Option<UserSummary>> {
     Json(api.user().map(|user| summary(&api, user)))
 }
 
@@ -164,7 +167,7 @@ pub async fn own(api: State) -> Json<Option<UserSummary>> {
     request_body = RedeemToken,
     responses((status = 200, body = RedeemedToken), ApiError)
 )]
-pub async fn login(
+pub(super) async fn login(
     api: State,
     Body(request): Body<RedeemToken>,
 ) -> Result<Json<RedeemedToken>, ApiError> {
@@ -211,7 +214,7 @@ pub async fn login(
     params(AuditQuery),
     responses((status = 200, body = Vec<AuditEntry>), ApiError)
 )]
-pub async fn audit(
+pub(super) async fn audit(
     api: State,
     Params(query): Params<AuditQuery>,
 ) -> Result<Json<Vec<Arc<AuditEntry>>>, ApiError> {

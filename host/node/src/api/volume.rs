@@ -1,15 +1,15 @@
 //! Volumes.
-pub mod backup;
-pub mod copies;
-pub mod download;
-pub mod files;
+pub(super) mod backup;
+pub(super) mod copies;
+pub(super) mod download;
+pub(super) mod files;
 mod fill;
-pub mod removal;
-pub mod repairs;
-pub mod restore;
+pub(super) mod removal;
+pub(super) mod repairs;
+pub(super) mod restore;
 mod site;
-pub mod snapshots;
-pub mod verify;
+pub(super) mod snapshots;
+pub(super) mod verify;
 
 use std::future::ready;
 use std::sync::Arc;
@@ -40,7 +40,7 @@ const DRIVER: &str = "local";
     summary = "List the volumes",
     responses((status = 200, body = Vec<VolumeSummary>), ApiError)
 )]
-pub async fn list(api: State) -> Result<Json<Vec<VolumeSummary>>, ApiError> {
+pub(super) async fn list(api: State) -> Result<Json<Vec<VolumeSummary>>, ApiError> {
     let state = api.read().await?;
     let mut volumes: Vec<&Arc<Volume>> = state
         .volumes
@@ -61,7 +61,7 @@ pub async fn list(api: State) -> Result<Json<Vec<VolumeSummary>>, ApiError> {
     request_body = CreateVolume,
     responses((status = 200, body = Created), ApiError)
 )]
-pub async fn create(
+pub(super) async fn create(
     api: State,
     Body(request): Body<CreateVolume>,
 ) -> Result<Json<Created>, ApiError> {
@@ -110,7 +110,10 @@ pub async fn create(
     params(("volume" = String, Path, description = "Name or id")),
     responses((status = 200, body = VolumeDetail), ApiError)
 )]
-pub async fn inspect(api: State, Path(name): Path<String>) -> Result<Json<VolumeDetail>, ApiError> {
+pub(super) async fn inspect(
+    api: State,
+    Path(name): Path<String>,
+) -> Result<Json<VolumeDetail>, ApiError> {
     let state = api.read().await?;
     Ok(Json(detail(&api, &state, state.find_volume(&name)?).await))
 }
@@ -125,7 +128,7 @@ pub async fn inspect(api: State, Path(name): Path<String>) -> Result<Json<Volume
     params(("service" = String, Path, description = "Name or id")),
     responses((status = 200, body = Vec<VolumeDetail>), ApiError)
 )]
-pub async fn of_service(
+pub(super) async fn of_service(
     api: State,
     Path(name): Path<String>,
 ) -> Result<Json<Vec<VolumeDetail>>, ApiError> {

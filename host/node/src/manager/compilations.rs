@@ -19,13 +19,13 @@ use crate::limits::MOVE_COMPILE_WAIT_MAX;
 pub(super) struct Compilations(BTreeMap<(NodeId, Digest), AbortOnDropHandle<()>>);
 
 impl Compilations {
-    pub fn ended(&self) -> BTreeSet<(NodeId, Digest)> {
+    pub(super) fn ended(&self) -> BTreeSet<(NodeId, Digest)> {
         let ended = self.0.iter().filter(|(_, call)| call.is_finished());
         ended.map(|(key, _)| *key).collect()
     }
 
     /// Starts those that are new, and forgets those that are no longer needed.
-    pub fn set(&mut self, peers: &Peers, needed: &BTreeMap<(NodeId, Digest), Image>) {
+    pub(super) fn set(&mut self, peers: &Peers, needed: &BTreeMap<(NodeId, Digest), Image>) {
         self.0.retain(|key, _| needed.contains_key(key));
         for (&(node, digest), image) in needed {
             self.0.entry((node, digest)).or_insert_with(|| {

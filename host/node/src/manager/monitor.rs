@@ -3,7 +3,7 @@
 mod asker;
 mod collector;
 mod notifier;
-pub mod situation;
+pub(crate) mod situation;
 mod steering;
 
 use std::fs::File;
@@ -22,10 +22,10 @@ pub(crate) use asker::{Asker, Question};
 use collector::Collector;
 
 /// The folder in the data directory for the graphs and the access log.
-pub const FOLDER: &str = "monitoring";
+pub(crate) const FOLDER: &str = "monitoring";
 
 /// What the loops share with each other, and with the API.
-pub struct Monitor {
+pub(crate) struct Monitor {
     pub cluster: ClusterSlot,
     pub clock: Arc<dyn Clock>,
     pub peers: Peers,
@@ -39,7 +39,7 @@ pub struct Monitor {
 
 impl Monitor {
     /// The loops wait while this node is a worker.
-    pub async fn run(self: Arc<Self>, shutdown: CancellationToken) {
+    pub(crate) async fn run(self: Arc<Self>, shutdown: CancellationToken) {
         let mut loops = JoinSet::new();
         loops.spawn(collector::run(self.clone()));
         loops.spawn(notifier::run(self.clone()));
@@ -52,7 +52,7 @@ impl Monitor {
 }
 
 /// Runs a calculation on another thread, because the threads of the node also run Raft.
-pub async fn calculate<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
+pub(crate) async fn calculate<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
     match tokio::task::spawn_blocking(work).await {
         Ok(result) => result,
         Err(error) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),

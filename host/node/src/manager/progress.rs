@@ -1,6 +1,6 @@
 //! Computes the progress of a service from the cluster state, for deployments and for the API.
-pub mod jobs;
-pub mod task;
+pub(crate) mod jobs;
+pub(crate) mod task;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use tokio::time::Instant;
 /// How long the tasks of a service have been running, measured on this node. The times in the state
 /// come from the clock of the leader, which can differ.
 #[derive(Default)]
-pub struct RunTimes {
+pub(crate) struct RunTimes {
     running: BTreeMap<TaskId, RunTime>,
     /// When the watch started. `None` after the first update.
     start: Option<Timestamp>,
@@ -32,7 +32,7 @@ struct RunTime {
 }
 
 impl RunTimes {
-    pub fn since(start: Timestamp) -> RunTimes {
+    pub(crate) fn since(start: Timestamp) -> RunTimes {
         RunTimes {
             running: BTreeMap::new(),
             start: Some(start),
@@ -40,7 +40,7 @@ impl RunTimes {
     }
 
     /// Adds the tasks that have started.
-    pub fn update(&mut self, state: &ClusterState, service: ServiceId) {
+    pub(crate) fn update(&mut self, state: &ClusterState, service: ServiceId) {
         let start = self.start.take();
         let Some(service) = state.services.get(&service) else {
             return;
@@ -79,7 +79,7 @@ fn earlier(running_at: Timestamp, updated_at: Timestamp, start: Timestamp) -> Du
 }
 
 /// Returns the desired number of running tasks.
-pub fn desired_tasks(state: &ClusterState, service: &Service) -> u32 {
+pub(crate) fn desired_tasks(state: &ClusterState, service: &Service) -> u32 {
     let is_between_runs =
         service.spec.automation.schedule.is_some() && service.runs.current().is_none();
     if service.removing || is_between_runs {
@@ -122,7 +122,7 @@ fn desired_tasks_of_global(state: &ClusterState, service: &Service) -> u32 {
     count(nodes)
 }
 
-pub fn progress(state: &ClusterState, service: ServiceId, run_times: &RunTimes) -> Progress {
+pub(crate) fn progress(state: &ClusterState, service: ServiceId, run_times: &RunTimes) -> Progress {
     let Some(service) = state.services.get(&service) else {
         return Progress {
             removed: true,
@@ -201,13 +201,13 @@ pub fn progress(state: &ClusterState, service: ServiceId, run_times: &RunTimes) 
 }
 
 /// Returns the progress of a job, or `None` for other services.
-pub fn job_count(state: &ClusterState, service: &Service) -> Option<JobCount> {
+pub(crate) fn job_count(state: &ClusterState, service: &Service) -> Option<JobCount> {
     let is_job = service.spec.mode.is_job();
     is_job.then(|| jobs::count(state, service))
 }
 
 /// Whether no task of the service runs or stops, and no new one will start without a new request.
-pub fn is_over(state: &ClusterState, service: ServiceId) -> bool {
+pub(crate) fn is_over(state: &ClusterState, service: ServiceId) -> bool {
     for task in state.tasks_of_service(service) {
         if task.is_live() || (task.occupies_node() && !is_lost(state, task)) {
             return false;

@@ -38,9 +38,9 @@ const EXTENSION: &str = ".backup";
 const TIME_FORMAT: &str = "%Y-%m-%dT%H-%M-%SZ";
 
 /// The summary of a backup, and the pieces of its archive. They end with an error if it is incomplete.
-pub type Archive = (BackupSummary, Receiver<io::Result<Bytes>>);
+pub(crate) type Archive = (BackupSummary, Receiver<io::Result<Bytes>>);
 
-pub struct Uploader {
+pub(crate) struct Uploader {
     pub cluster: ClusterSlot,
     pub clock: Arc<dyn Clock>,
     pub peers: Peers,
@@ -50,7 +50,7 @@ pub struct Uploader {
         Box<dyn Fn(CreateBackup) -> BoxFuture<'static, anyhow::Result<Archive>> + Send + Sync>,
 }
 
-pub async fn run(uploader: Uploader) {
+pub(crate) async fn run(uploader: Uploader) {
     let mut failed: Option<(Index, Instant)> = None;
     let (mut checked, mut lost) = (Instant::now(), None);
     loop {
@@ -175,7 +175,7 @@ async fn is_last_lost(
     }
 }
 
-pub async fn open_access(
+pub(crate) async fn open_access(
     peers: &Peers,
     keys: &SealKeys,
     state: &ClusterState,

@@ -75,7 +75,7 @@ pub(super) fn explain_lost(followed: &Followed) -> Vec<String> {
 
 impl AddressKeeper {
     /// Follows the addresses of the machine. Never returns.
-    pub async fn run(mut self) {
+    pub(super) async fn run(mut self) {
         if self.addresses().changeable_ips().is_empty() {
             return std::future::pending().await;
         }

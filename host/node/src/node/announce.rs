@@ -51,7 +51,7 @@ enum Called {
 
 impl Announcer {
     /// Calls nodes while this node is a manager. Returns if it is a copy, or stops.
-    pub async fn run(mut self) {
+    pub(super) async fn run(mut self) {
         let mut refusing = BTreeSet::new();
         let mut former_calls = 0;
         let mut occasion = match self.addresses.borrow().former {

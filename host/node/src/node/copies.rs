@@ -85,7 +85,7 @@ pub(super) struct Twin<'a> {
 
 impl<'a> Twin<'a> {
     /// Connects to `address`. If this process runs already, it can be the one that answers there.
-    pub async fn find(peers: &'a Peers, address: SocketAddr) -> Option<Twin<'a>> {
+    pub(super) async fn find(peers: &'a Peers, address: SocketAddr) -> Option<Twin<'a>> {
         let node = peers.local().node();
         let opening = peers.open_once(node, address, Role::Manager, StreamKind::Dispatcher);
         let (stream, peer) = opening.await.ok()?;
@@ -98,7 +98,7 @@ impl<'a> Twin<'a> {
     }
 
     /// Offers that this process stops. If the twin accepts, it reports the copy in its events.
-    pub async fn accepts_to_continue(mut self) -> bool {
+    pub(super) async fn accepts_to_continue(mut self) -> bool {
         let asking = frame::ask(&mut self.stream, &ToLeader::CopyGivesUp);
         match timeout(QUERY_TIMEOUT, asking).await {
             Ok(Ok(answer)) => return matches!(answer, ToNode::Heard),

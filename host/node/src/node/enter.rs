@@ -296,7 +296,7 @@ pub(super) fn machine_hostname() -> String {
 pub(super) struct PidFile(PathBuf);
 
 impl PidFile {
-    pub fn write(folder: &Path) -> Result<PidFile, DataDirError> {
+    pub(super) fn write(folder: &Path) -> Result<PidFile, DataDirError> {
         let path = folder.join(PID);
         let line = format!("{}\n", std::process::id());
         let written = write_atomic(&path, line.as_bytes());
@@ -324,7 +324,7 @@ pub(super) struct StartingFile(PathBuf);
 
 impl StartingFile {
     /// Creates the file. Errors are ignored, because a node must also start while its disk is full.
-    pub fn create(folder: &Path) -> StartingFile {
+    pub(super) fn create(folder: &Path) -> StartingFile {
         let path = folder.join(STARTING);
         let _ = std::fs::File::create(&path);
         StartingFile(path)

@@ -28,7 +28,7 @@ pub(super) struct ManagerServices {
 }
 
 impl ManagerServices {
-    pub fn start(&mut self, member: &Member, cluster: &Cluster) {
+    pub(super) fn start(&mut self, member: &Member, cluster: &Cluster) {
         let end = self.stop_tasks.child_token();
         let liveness = LivenessHandle::new();
         let replicated = Arc::new(cluster.clone());
@@ -82,7 +82,7 @@ impl ManagerServices {
         self.end = Some(end);
     }
 
-    pub fn stop(&mut self) {
+    pub(super) fn stop(&mut self) {
         self.services.replace(self.common.clone());
         self.own_dispatcher.empty();
         if let Some(end) = self.end.take() {

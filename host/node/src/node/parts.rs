@@ -80,7 +80,7 @@ pub(super) struct Parts {
 }
 
 impl Parts {
-    pub async fn start(
+    pub(super) async fn start(
         options: NodeOptions,
         entered: Entered,
         reopen: &Reopen,
@@ -271,13 +271,13 @@ impl Parts {
     }
 
     /// Waits until consensus fails on this node, and returns the reason.
-    pub async fn failed(&self) -> String {
+    pub(super) async fn failed(&self) -> String {
         self.member.cluster.failed().await
     }
 
     /// Stops the node gracefully: it accepts no new requests, transfers the leadership, stops the
     /// tasks, and closes its connections.
-    pub async fn stop(self) {
+    pub(super) async fn stop(self) {
         self.stop.serving.cancel();
 
         // The tasks can take a while to stop, and the cluster needs a working leader in the

@@ -64,7 +64,7 @@ enum ReconcileError {
 }
 
 impl RoleReconciler {
-    pub fn new(
+    pub(super) fn new(
         member: Arc<Member>,
         session: SessionHandle,
         services: ManagerServices,
@@ -79,7 +79,7 @@ impl RoleReconciler {
     }
 
     /// Runs until `end` is cancelled.
-    pub async fn run(mut self, end: CancellationToken) {
+    pub(super) async fn run(mut self, end: CancellationToken) {
         let _ = end.run_until_cancelled(self.reconcile_forever()).await;
     }
 

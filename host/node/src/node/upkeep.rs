@@ -42,7 +42,7 @@ pub(super) struct Started {
 
 impl Upkeep<'_> {
     /// Returns the services with those of this module.
-    pub fn start(self, services: Services, stop: &Stop) -> (Services, Started) {
+    pub(super) fn start(self, services: Services, stop: &Stop) -> (Services, Started) {
         let (member, remote) = (self.member, Arc::new(RemoteApi::new()));
         let (problem, user_port) = watch::channel(None);
         let port = UserPort {

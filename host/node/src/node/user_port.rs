@@ -19,7 +19,7 @@ pub(super) struct UserPort {
 }
 
 impl UserPort {
-    pub async fn run(self) {
+    pub(super) async fn run(self) {
         loop {
             let cluster = self.cluster.filled().await;
             tokio::select! {

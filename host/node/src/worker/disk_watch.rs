@@ -35,7 +35,7 @@ pub(crate) struct DiskWatch {
 
 impl DiskWatch {
     /// The disk of an idle node gets no writes, so that it can sleep.
-    pub async fn run(self) {
+    pub(crate) async fn run(self) {
         let mut views = self.session.view();
         loop {
             sleep(DISK_PROBE_INTERVAL).await;

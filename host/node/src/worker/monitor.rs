@@ -58,14 +58,14 @@ pub(crate) struct ExportedLogs {
 }
 
 impl Reporter {
-    pub async fn report(self: &Arc<Self>) -> Report {
+    pub(crate) async fn report(self: &Arc<Self>) -> Report {
         let reporter = self.clone();
         let measuring = tokio::task::spawn_blocking(move || reporter.measure());
         measuring.await.unwrap_or_default()
     }
 
     /// Returns the name of the service, the name of the task and its usage, for each running task.
-    pub fn tasks(&self) -> Vec<(String, String, TaskUsage)> {
+    pub(crate) fn tasks(&self) -> Vec<(String, String, TaskUsage)> {
         let tasks = self.running.usages().into_iter().map(|(task, usage)| {
             let name = format!("{}.{}", task.service_name, task.slot);
             (task.service_name.clone(), name, usage)

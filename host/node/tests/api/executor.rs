@@ -13,17 +13,17 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::sync::{Notify, watch};
 
 /// Simulates the tasks. A component that contains `broken` cannot be prepared.
-pub struct EchoExecutor;
+pub(super) struct EchoExecutor;
 
 /// A request after which a task no longer listens, although it keeps running.
-pub const CLOSE: &[u8] = b"close";
+pub(super) const CLOSE: &[u8] = b"close";
 /// The first argument of tasks that fail soon after their start.
-pub const FAILS: &str = "fails";
+pub(super) const FAILS: &str = "fails";
 /// The first argument of tasks that soon write many lines and then end. There is no newline after
 /// the last line.
-pub const ENDS: &str = "ends";
+pub(super) const ENDS: &str = "ends";
 /// The number of lines that these tasks write.
-pub const LAST_LINES: usize = 200;
+pub(super) const LAST_LINES: usize = 200;
 const ENDS_AFTER: Duration = Duration::from_millis(50);
 
 #[async_trait]

@@ -13,7 +13,7 @@ use tokio::time::timeout;
 use crate::world::{LIMIT, TestNode};
 
 /// Sends a request without a body and returns the body of the response.
-pub async fn ask(world: &TestNode, method: &str, path: &str) -> String {
+pub(crate) async fn ask(world: &TestNode, method: &str, path: &str) -> String {
     let asking = async {
         let mut stream = UnixStream::connect(socket::path(world.directory.path()))
             .await
@@ -33,7 +33,7 @@ pub async fn ask(world: &TestNode, method: &str, path: &str) -> String {
 }
 
 /// Names an operation, for example `GET /v1/nodes/{}`. The names of parameters are left out.
-pub fn operation_name(method: &str, path: &str) -> String {
+pub(crate) fn operation_name(method: &str, path: &str) -> String {
     let mut segments = Vec::new();
     for segment in path.split('/') {
         segments.push(if segment.starts_with('{') {

@@ -25,7 +25,7 @@ const VIEWER: &str = "GET version, GET info, GET user, GET upgrade, GET stats, G
     GET images, GET images/inspect, GET certificates, GET certificates/{}, POST local-authority, \
     GET overview, GET overview/tasks, GET history, GET problems, GET why, GET forecast, \
     POST dashboard/logins, POST dashboard/connect";
-pub const DEPLOYER: &str = "POST services, POST services/check, POST services/declare, POST services/scale, \
+pub(crate) const DEPLOYER: &str = "POST services, POST services/check, POST services/declare, POST services/scale, \
     DELETE services/{}, POST services/{}/update, POST services/{}/rollback, GET services/{}/logs, \
     POST services/{}/console, POST services/{}/connect, GET services/{}/tap, GET services/{}/profile, \
     POST services/{}/run, POST services/{}/pause, POST services/{}/resume, \
@@ -44,11 +44,11 @@ pub const DEPLOYER: &str = "POST services, POST services/check, POST services/de
     GET images/signature, POST images/patch";
 
 /// The name of the objects of another stack. It also stands for the values that must stay hidden.
-pub const FOREIGN: &str = "bank_x";
-pub const VALUE: &str = "confidential";
+pub(crate) const FOREIGN: &str = "bank_x";
+pub(crate) const VALUE: &str = "confidential";
 
 /// An address that this test holds, and on which nothing listens.
-pub fn closed_address() -> SocketAddr {
+pub(crate) fn closed_address() -> SocketAddr {
     static SOCKET: LazyLock<TcpSocket> = LazyLock::new(|| {
         let socket = TcpSocket::new_v4().unwrap();
         socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
@@ -58,7 +58,12 @@ pub fn closed_address() -> SocketAddr {
 }
 
 /// Returns the status. The body is empty if it is a stream.
-pub async fn send(link: &Arc<dyn Link>, method: &str, path: &str, body: &Value) -> (u16, String) {
+pub(crate) async fn send(
+    link: &Arc<dyn Link>,
+    method: &str,
+    path: &str,
+    body: &Value,
+) -> (u16, String) {
     let body = body.to_string();
     let head = format!(
         "{method} {path} HTTP/1.1\r\nhost: x\r\nupgrade: minicloud-stream\r\ncontent-length: {}\r\n\r\n",
@@ -88,7 +93,7 @@ async fn read_response(mut stream: BufReader<BoxStream>) -> (u16, String) {
     )
 }
 
-pub async fn connect(world: &TestNode, dialer: Dialer) -> Arc<dyn Link> {
+pub(crate) async fn connect(world: &TestNode, dialer: Dialer) -> Arc<dyn Link> {
     let address = world.client.info().await.unwrap().address;
     dialer.connect(address, Carrier::Udp).await.unwrap()
 }
@@ -102,7 +107,7 @@ async fn log_in(world: &TestNode, role: UserRole) -> (Dialer, Dialer) {
     log_in_as(world, &role.to_string(), grants).await
 }
 
-pub async fn log_in_as(world: &TestNode, name: &str, grants: Grants) -> (Dialer, Dialer) {
+pub(crate) async fn log_in_as(world: &TestNode, name: &str, grants: Grants) -> (Dialer, Dialer) {
     let mut user = CreateUser::default();
     (user.name, user.grants) = (name.to_owned(), grants);
     let token = world
@@ -156,7 +161,7 @@ async fn with_foreign_objects() -> TestNode {
 }
 
 /// A valid request that concerns the objects of the other stack.
-pub fn request(operation: &str) -> (String, Value) {
+pub(crate) fn request(operation: &str) -> (String, Value) {
     let (_, path) = operation.split_once(' ').unwrap();
     let query = match path {
         "images" | "images/inspect" | "images/signature" => {

@@ -17,16 +17,16 @@ use tokio::time::timeout;
 
 use crate::executor::EchoExecutor;
 
-pub const LIMIT: Duration = Duration::from_secs(30);
+pub(crate) const LIMIT: Duration = Duration::from_secs(30);
 const ECHO: &[u8] = b"\0asm\x0d\0\x01\0echo";
 
 /// Returns a component. Components with different texts have different digests.
-pub fn component(text: &str) -> Bytes {
+pub(crate) fn component(text: &str) -> Bytes {
     [b"\0asm\x0d\0\x01\0", text.as_bytes()].concat().into()
 }
 
 /// A running node.
-pub struct TestNode {
+pub(crate) struct TestNode {
     pub client: Client,
     pub directory: tempfile::TempDir,
     pub running: JoinHandle<()>,
@@ -35,7 +35,7 @@ pub struct TestNode {
 
 impl TestNode {
     /// Starts a cluster with one node, `alpha`.
-    pub async fn new() -> TestNode {
+    pub(crate) async fn new() -> TestNode {
         TestNode::start(Start::CreateCluster {
             addresses: addresses(0),
             availability: Availability::Active,
@@ -46,7 +46,7 @@ impl TestNode {
     }
 
     /// Starts another node of the cluster. `port_offset` is added to its published ports.
-    pub async fn join(&self, role: Role, hostname: &str, port_offset: u16) -> TestNode {
+    pub(crate) async fn join(&self, role: Role, hostname: &str, port_offset: u16) -> TestNode {
         let token = self.client.join_token(role).await.unwrap();
         TestNode::start(Start::Join {
             addresses: addresses(port_offset),
@@ -97,7 +97,7 @@ impl TestNode {
     }
 
     /// Stops the node gracefully.
-    pub async fn end(mut self) {
+    pub(crate) async fn end(mut self) {
         drop(self.end.take());
         timeout(LIMIT, self.running)
             .await
@@ -105,7 +105,7 @@ impl TestNode {
             .unwrap();
     }
 
-    pub async fn network(&self, name: &str, attachable: bool) {
+    pub(crate) async fn network(&self, name: &str, attachable: bool) {
         self.client
             .create_network(&CreateNetwork {
                 name: name.into(),
@@ -117,13 +117,13 @@ impl TestNode {
     }
 
     /// Creates a service and waits until it has converged.
-    pub async fn service(&self, service: CreateService) {
+    pub(crate) async fn service(&self, service: CreateService) {
         let name = self.client.create_service(&service).await.unwrap().name;
         assert!(self.outcome(&name).await.converged);
     }
 
     /// Waits until the last change of a service has ended, and returns its final progress.
-    pub async fn outcome(&self, service: &str) -> Progress {
+    pub(crate) async fn outcome(&self, service: &str) -> Progress {
         let watching = async {
             let mut lines = self.client.watch_service(service).await.unwrap();
             let mut last = None;
@@ -150,7 +150,7 @@ fn addresses(port_offset: u16) -> Addresses {
 }
 
 /// Returns a service that runs the echo image on these networks.
-pub fn echo(name: &str, networks: &[&str]) -> CreateService {
+pub(crate) fn echo(name: &str, networks: &[&str]) -> CreateService {
     let networks = networks
         .iter()
         .map(|network| (*network).to_owned())
@@ -164,6 +164,6 @@ pub fn echo(name: &str, networks: &[&str]) -> CreateService {
 }
 
 /// Returns the error message that the user sees.
-pub fn message<T: std::fmt::Debug>(result: Result<T, ClientError>) -> String {
+pub(crate) fn message<T: std::fmt::Debug>(result: Result<T, ClientError>) -> String {
     result.unwrap_err().to_string()
 }

@@ -22,28 +22,28 @@ use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
 
 /// The longest time that any condition of these tests may take, on a busy machine.
-pub const DEADLINE: Duration = Duration::from_secs(30);
+pub(crate) const DEADLINE: Duration = Duration::from_secs(30);
 
 /// A running node.
-pub struct Node {
+pub(crate) struct Node {
     pub member: Member,
     router: JoinHandle<()>,
 }
 
 /// The folders of the nodes. They are removed at the end.
-pub struct Folders(TempDir);
+pub(crate) struct Folders(TempDir);
 
 impl Folders {
-    pub fn new() -> Folders {
+    pub(crate) fn new() -> Folders {
         Folders(tempfile::tempdir().unwrap())
     }
 
-    pub fn path(&self, name: &str) -> PathBuf {
+    pub(crate) fn path(&self, name: &str) -> PathBuf {
         self.0.path().join(name)
     }
 }
 
-pub fn loopback() -> SocketAddr {
+pub(crate) fn loopback() -> SocketAddr {
     "127.0.0.1:0".parse().unwrap()
 }
 
@@ -51,7 +51,7 @@ fn listen_address(socket: &UdpSocket) -> SocketAddr {
     socket.local_addr().unwrap()
 }
 
-pub fn cluster_options() -> ClusterOptions {
+pub(crate) fn cluster_options() -> ClusterOptions {
     ClusterOptions {
         hostname: "first".into(),
         availability: Availability::Active,
@@ -61,11 +61,11 @@ pub fn cluster_options() -> ClusterOptions {
 }
 
 impl Node {
-    pub async fn create_cluster(folder: PathBuf) -> Node {
+    pub(crate) async fn create_cluster(folder: PathBuf) -> Node {
         Node::found_in(&Env::real(), folder).await
     }
 
-    pub async fn found_in(env: &Env, folder: PathBuf) -> Node {
+    pub(crate) async fn found_in(env: &Env, folder: PathBuf) -> Node {
         let dir = DataDir::lock(&folder).unwrap();
         let socket = member::listen(loopback()).unwrap();
         member::create_cluster(env, &dir, listen_address(&socket), cluster_options()).unwrap();
@@ -74,11 +74,11 @@ impl Node {
 
     /// Opens a node that was stopped. Its previous process, or its previous run in this process,
     /// may not have released the files yet.
-    pub async fn open(folder: PathBuf) -> Node {
+    pub(crate) async fn open(folder: PathBuf) -> Node {
         Node::open_in(&Env::real(), folder).await
     }
 
-    pub async fn open_in(env: &Env, folder: PathBuf) -> Node {
+    pub(crate) async fn open_in(env: &Env, folder: PathBuf) -> Node {
         let end = Instant::now() + DEADLINE;
         loop {
             match Node::try_open(env, &folder).await {
@@ -96,7 +96,7 @@ impl Node {
     }
 
     /// Joins a cluster. A manager also waits until it votes.
-    pub async fn join(folder: PathBuf, token: Token, managers: &[SocketAddr]) -> Node {
+    pub(crate) async fn join(folder: PathBuf, token: Token, managers: &[SocketAddr]) -> Node {
         let node = Node::try_join(folder, token, managers).await.unwrap();
         timeout(DEADLINE, node.member.enlist())
             .await
@@ -105,7 +105,7 @@ impl Node {
         node
     }
 
-    pub async fn try_join(
+    pub(crate) async fn try_join(
         folder: PathBuf,
         token: Token,
         managers: &[SocketAddr],
@@ -113,7 +113,7 @@ impl Node {
         Node::join_in(&Env::real(), folder, token, managers).await
     }
 
-    pub async fn join_in(
+    pub(crate) async fn join_in(
         env: &Env,
         folder: PathBuf,
         token: Token,
@@ -141,46 +141,46 @@ impl Node {
     }
 
     /// Requests a new certificate, uses it from now on, and returns its role.
-    pub async fn renew(&self) -> Role {
+    pub(crate) async fn renew(&self) -> Role {
         let renewed = self.member.request_certificate().await.unwrap();
         self.member.use_certificate(&renewed).unwrap()
     }
 
-    pub fn id(&self) -> NodeId {
+    pub(crate) fn id(&self) -> NodeId {
         self.member.file.node
     }
 
-    pub fn address(&self) -> SocketAddr {
+    pub(crate) fn address(&self) -> SocketAddr {
         self.member.file.advertise
     }
 
-    pub fn cluster(&self) -> Cluster {
+    pub(crate) fn cluster(&self) -> Cluster {
         self.member.cluster.get().unwrap()
     }
 
-    pub async fn token(&self, role: Role) -> Token {
+    pub(crate) async fn token(&self, role: Role) -> Token {
         self.cluster().join_token(role).await.unwrap()
     }
 
-    pub fn leads(&self) -> bool {
+    pub(crate) fn leads(&self) -> bool {
         self.cluster().leadership().borrow().leading
     }
 
     /// Ends the node without transferring leadership.
-    pub async fn crash(self) {
+    pub(crate) async fn crash(self) {
         self.member.transport.close().await;
         self.router.abort();
         // The services of the router are dropped when its task has ended.
         let _ = self.router.await;
     }
 
-    pub async fn stop(self) {
+    pub(crate) async fn stop(self) {
         self.member.shutdown().await;
         self.router.await.unwrap();
     }
 }
 
-pub fn create_volume(number: u64) -> Command {
+pub(crate) fn create_volume(number: u64) -> Command {
     let spec = VolumeSpec {
         name: format!("volume-{number}"),
         labels: Default::default(),
@@ -192,12 +192,12 @@ pub fn create_volume(number: u64) -> Command {
     }
 }
 
-pub fn has_volume(state: &ClusterState, number: u64) -> bool {
+pub(crate) fn has_volume(state: &ClusterState, number: u64) -> bool {
     state.volumes.contains_key(&VolumeId(number))
 }
 
 /// Waits for a condition. If that takes too long, the test fails and names the condition.
-pub async fn wait_for(what: &str, mut condition: impl AsyncFnMut() -> bool) {
+pub(crate) async fn wait_for(what: &str, mut condition: impl AsyncFnMut() -> bool) {
     let end = Instant::now() + DEADLINE;
     while !condition().await {
         assert!(
@@ -210,7 +210,7 @@ pub async fn wait_for(what: &str, mut condition: impl AsyncFnMut() -> bool) {
 }
 
 /// Waits for a leader and returns its position.
-pub async fn leader(nodes: &[Node]) -> usize {
+pub(crate) async fn leader(nodes: &[Node]) -> usize {
     let mut found = None;
     wait_for("a leader", async || {
         found = nodes.iter().position(Node::leads);

@@ -26,7 +26,7 @@ use tokio::task::JoinHandle;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-pub struct World {
+pub(crate) struct World {
     pub cluster: FakeCluster,
     pub streams: FakeStreams,
     clock: Arc<dyn Clock>,
@@ -43,11 +43,11 @@ struct Node {
     agent: Option<JoinHandle<()>>,
 }
 
-pub fn ids(tasks: &[Arc<Task>]) -> Vec<TaskId> {
+pub(crate) fn ids(tasks: &[Arc<Task>]) -> Vec<TaskId> {
     tasks.iter().map(|task| task.id).collect()
 }
 
-pub fn running(state: &ClusterState, service: &str) -> Vec<Arc<Task>> {
+pub(crate) fn running(state: &ClusterState, service: &str) -> Vec<Arc<Task>> {
     let Ok(service) = state.find_service(service) else {
         return Vec::new();
     };
@@ -60,7 +60,7 @@ pub fn running(state: &ClusterState, service: &str) -> Vec<Arc<Task>> {
 
 impl World {
     /// Starts a cluster with this many managers. The first one is the leader.
-    pub async fn start(managers: usize) -> World {
+    pub(crate) async fn start(managers: usize) -> World {
         let clock = TestClock::new();
         let mut world = World {
             cluster: FakeCluster::new(Arc::clone(&clock)),
@@ -92,7 +92,7 @@ impl World {
         world
     }
 
-    pub fn add_node(&mut self) -> NodeId {
+    pub(crate) fn add_node(&mut self) -> NodeId {
         let number = self.nodes.len() as u16 + 1;
         let add = Command::AddNode {
             hostname: format!("host-{number}"),
@@ -105,7 +105,7 @@ impl World {
         node
     }
 
-    pub fn start_node(&mut self, node: NodeId) {
+    pub(crate) fn start_node(&mut self, node: NodeId) {
         let shutdown = CancellationToken::new();
         let (hostname, address) = match self.cluster.state().nodes.get(&node) {
             Some(row) => (row.hostname.clone(), row.address),
@@ -197,41 +197,46 @@ impl World {
     }
 
     /// Stops a node gracefully.
-    pub async fn stop_node(&mut self, node: NodeId) {
+    pub(crate) async fn stop_node(&mut self, node: NodeId) {
         let node = self.nodes.get_mut(&node).unwrap();
         node.shutdown.cancel();
         node.agent.take().unwrap().await.unwrap();
     }
 
-    pub fn nodes(&self) -> impl Iterator<Item = NodeId> + '_ {
+    pub(crate) fn nodes(&self) -> impl Iterator<Item = NodeId> + '_ {
         self.nodes.keys().copied()
     }
 
-    pub fn three(&self) -> [NodeId; 3] {
+    pub(crate) fn three(&self) -> [NodeId; 3] {
         self.nodes().collect::<Vec<_>>().try_into().unwrap()
     }
 
-    pub fn address(&self, node: NodeId) -> SocketAddr {
+    pub(crate) fn address(&self, node: NodeId) -> SocketAddr {
         self.cluster.state().nodes[&node].address
     }
 
-    pub fn executor(&self, node: NodeId) -> &FakeExecutor {
+    pub(crate) fn executor(&self, node: NodeId) -> &FakeExecutor {
         &self.nodes[&node].executor
     }
 
-    pub fn session_status(&self, node: NodeId) -> String {
+    pub(crate) fn session_status(&self, node: NodeId) -> String {
         format!("{:?}", *self.nodes[&node].session.status().borrow())
     }
 
-    pub fn elapsed(&self) -> Duration {
+    pub(crate) fn elapsed(&self) -> Duration {
         self.began.elapsed()
     }
 
-    pub fn create(&self, name: &str, replicas: u32) {
+    pub(crate) fn create(&self, name: &str, replicas: u32) {
         self.create_with(name, replicas, |_| {});
     }
 
-    pub fn create_with(&self, name: &str, replicas: u32, change: impl FnOnce(&mut ServiceSpec)) {
+    pub(crate) fn create_with(
+        &self,
+        name: &str,
+        replicas: u32,
+        change: impl FnOnce(&mut ServiceSpec),
+    ) {
         let mut spec = service_spec(name, replicas);
         change(&mut spec);
         self.cluster
@@ -242,7 +247,7 @@ impl World {
             .unwrap();
     }
 
-    pub fn scale(&self, name: &str, replicas: u32) {
+    pub(crate) fn scale(&self, name: &str, replicas: u32) {
         let id = self.cluster.state().find_service(name).unwrap().id;
         self.cluster
             .apply(Command::ScaleServices {
@@ -251,12 +256,12 @@ impl World {
             .unwrap();
     }
 
-    pub fn remove(&self, name: &str) {
+    pub(crate) fn remove(&self, name: &str) {
         let id = self.cluster.state().find_service(name).unwrap().id;
         self.cluster.apply(Command::RemoveService { id }).unwrap();
     }
 
-    pub fn available(&self, node: NodeId, availability: Availability) {
+    pub(crate) fn available(&self, node: NodeId, availability: Availability) {
         let change = NodeChange {
             availability: Some(availability),
             ..NodeChange::default()
@@ -267,7 +272,7 @@ impl World {
     }
 
     /// Waits until exactly this many tasks of the service run, in the state and on the nodes.
-    pub async fn converged(&self, service: &str, tasks: usize) {
+    pub(crate) async fn converged(&self, service: &str, tasks: usize) {
         self.cluster
             .wait_for(&format!("{tasks} tasks of {service} run"), |state| {
                 running(state, service).len() == tasks
@@ -293,7 +298,7 @@ impl World {
     }
 
     /// Waits for a condition, for up to a minute on tokio's clock.
-    pub async fn until(&self, what: &str, condition: impl Fn() -> bool) {
+    pub(crate) async fn until(&self, what: &str, condition: impl Fn() -> bool) {
         let deadline = Instant::now() + Duration::from_secs(60);
         while !condition() {
             assert!(Instant::now() < deadline, "not within a minute: {what}");
@@ -302,7 +307,7 @@ impl World {
     }
 
     /// Returns the tasks of the service that the node's executor runs, regardless of the state.
-    pub fn running_on(&self, node: NodeId, service: &str) -> Vec<Arc<Task>> {
+    pub(crate) fn running_on(&self, node: NodeId, service: &str) -> Vec<Arc<Task>> {
         let state = self.cluster.state();
         let Ok(service) = state.find_service(service) else {
             return Vec::new();
@@ -317,7 +322,7 @@ impl World {
     }
 
     /// Returns how many tasks were started on all nodes so far.
-    pub fn starts(&self) -> usize {
+    pub(crate) fn starts(&self) -> usize {
         let mut count = 0;
         for node in self.nodes.values() {
             let asked = node.executor.asked();
@@ -330,7 +335,7 @@ impl World {
     }
 
     /// Returns the nodes that were ever set to this status.
-    pub fn status_changes(&self, wanted: NodeStatus) -> Vec<NodeId> {
+    pub(crate) fn status_changes(&self, wanted: NodeStatus) -> Vec<NodeId> {
         let mut changed = Vec::new();
         for command in self.cluster.commands() {
             if let Command::SetNodeStatus { nodes } = command {
@@ -350,7 +355,7 @@ impl Drop for World {
     }
 }
 
-pub fn service_spec(name: &str, replicas: u32) -> ServiceSpec {
+pub(crate) fn service_spec(name: &str, replicas: u32) -> ServiceSpec {
     ServiceSpec {
         name: name.into(),
         labels: BTreeMap::new(),
@@ -370,7 +375,7 @@ pub fn service_spec(name: &str, replicas: u32) -> ServiceSpec {
     }
 }
 
-pub fn new_cluster() -> NewCluster {
+pub(crate) fn new_cluster() -> NewCluster {
     NewCluster {
         id: ClusterId(1),
         ca_certificate: String::new(),

@@ -34,21 +34,21 @@ use openraft::entry::RaftEntry;
 use openraft::impls::leader_id_std::LeaderId;
 use openraft::vote::RaftLeaderId;
 
-pub const FIRST_NODE: NodeId = NodeId(1);
+pub(crate) const FIRST_NODE: NodeId = NodeId(1);
 /// The last command creates this volume. The state does not contain it, so a node that starts has
 /// to apply the entry.
-pub const LAST_VOLUME: VolumeId = VolumeId(999);
+pub(crate) const LAST_VOLUME: VolumeId = VolumeId(999);
 /// The index up to which the log is purged.
-pub const PURGED: u64 = 1;
+pub(crate) const PURGED: u64 = 1;
 
 const CA_KEY: &str = "the authority's key";
 const BLUE: NetworkId = NetworkId(30);
 const WEB: ServiceId = ServiceId(40);
 
 /// A join token of the cluster below, as version 0.1 printed it.
-pub const TOKEN: &str = "MCTKN-1-abababababababababababababababababababababababababababababababab-0123456789abcdef0123456789abcdef";
+pub(crate) const TOKEN: &str = "MCTKN-1-abababababababababababababababababababababababababababababababab-0123456789abcdef0123456789abcdef";
 
-pub fn node_file() -> NodeFile {
+pub(crate) fn node_file() -> NodeFile {
     NodeFile {
         version: 1,
         node: FIRST_NODE,
@@ -63,12 +63,12 @@ pub fn node_file() -> NodeFile {
     }
 }
 
-pub fn log_id(index: u64) -> LogId {
+pub(crate) fn log_id(index: u64) -> LogId {
     LogId::new(LeaderId::new(2, FIRST_NODE).to_committed(), index)
 }
 
 /// Returns the whole log: the membership, an empty entry, and one entry for each command.
-pub fn entries(commands: Vec<Command>) -> Vec<Entry> {
+pub(crate) fn entries(commands: Vec<Command>) -> Vec<Entry> {
     let members = BTreeMap::from([(
         FIRST_NODE,
         Member {
@@ -95,7 +95,7 @@ pub fn entries(commands: Vec<Command>) -> Vec<Entry> {
         .collect()
 }
 
-pub fn commands() -> Vec<Command> {
+pub(crate) fn commands() -> Vec<Command> {
     let service = || Box::new(service_spec());
     vec![
         Command::CreateCluster(new_cluster()),
@@ -178,7 +178,7 @@ pub fn commands() -> Vec<Command> {
     ]
 }
 
-pub fn changes() -> Vec<Change> {
+pub(crate) fn changes() -> Vec<Change> {
     let ports = ports();
     vec![
         Change::SetSubnet {
@@ -245,7 +245,7 @@ pub fn changes() -> Vec<Change> {
 }
 
 /// Returns rows of every kind, with a task in every state.
-pub fn rows() -> Vec<Row> {
+pub(crate) fn rows() -> Vec<Row> {
     let at = Timestamp;
     let mut rows = vec![
         Row::Cluster(Arc::new(Cluster {
@@ -355,7 +355,7 @@ pub fn rows() -> Vec<Row> {
     rows
 }
 
-pub fn task_states() -> Vec<TaskState> {
+pub(crate) fn task_states() -> Vec<TaskState> {
     use TaskState::*;
     vec![
         New, Pending, Assigned, Accepted, Preparing, Ready, Starting, Running, Complete, Shutdown,
@@ -367,7 +367,7 @@ fn task(number: u32, state: TaskState) -> Row {
     Row::Task(Arc::new(task_row(number, state)))
 }
 
-pub fn task_row(number: u32, state: TaskState) -> Task {
+pub(crate) fn task_row(number: u32, state: TaskState) -> Task {
     Task {
         id: TaskId(60 + u64::from(number)),
         service: WEB,
@@ -417,7 +417,7 @@ fn node(id: NodeId, role: Role, availability: Availability, status: NodeStatus) 
     }))
 }
 
-pub fn new_cluster() -> NewCluster {
+pub(crate) fn new_cluster() -> NewCluster {
     NewCluster {
         id: ClusterId(7),
         ca_certificate: "the authority's certificate".into(),
@@ -430,7 +430,7 @@ pub fn new_cluster() -> NewCluster {
     }
 }
 
-pub fn service_spec() -> ServiceSpec {
+pub(crate) fn service_spec() -> ServiceSpec {
     let attachment = NetworkAttachment {
         network: BLUE,
         aliases: vec!["www".into()],
@@ -480,7 +480,7 @@ fn global_service_spec() -> ServiceSpec {
     }
 }
 
-pub fn template() -> TaskTemplate {
+pub(crate) fn template() -> TaskTemplate {
     let constraints = [
         "node.id==1",
         "node.hostname!=two",
@@ -536,7 +536,7 @@ pub fn template() -> TaskTemplate {
     }
 }
 
-pub fn ports() -> Vec<PublishedPort> {
+pub(crate) fn ports() -> Vec<PublishedPort> {
     let tcp = PublishedPort {
         published: 8000,
         target: 80,
@@ -565,7 +565,7 @@ fn network_spec() -> NetworkSpec {
     }
 }
 
-pub fn volume_spec() -> VolumeSpec {
+pub(crate) fn volume_spec() -> VolumeSpec {
     VolumeSpec {
         name: "data".into(),
         labels: labels("kind", "fast"),
@@ -573,7 +573,7 @@ pub fn volume_spec() -> VolumeSpec {
     }
 }
 
-pub fn update(state: UpdateState) -> UpdateProgress {
+pub(crate) fn update(state: UpdateState) -> UpdateProgress {
     UpdateProgress {
         state,
         started_at: Timestamp(1),
@@ -583,7 +583,7 @@ pub fn update(state: UpdateState) -> UpdateProgress {
     }
 }
 
-pub fn status() -> TaskStatus {
+pub(crate) fn status() -> TaskStatus {
     let backtrace = "at main".into();
     TaskStatus {
         state: TaskState::Failed,
@@ -595,7 +595,7 @@ pub fn status() -> TaskStatus {
     }
 }
 
-pub fn description() -> NodeDescription {
+pub(crate) fn description() -> NodeDescription {
     NodeDescription {
         version: "0.1.0".into(),
         os: "linux".into(),
@@ -608,10 +608,10 @@ pub fn description() -> NodeDescription {
     }
 }
 
-pub fn addresses(host: u8) -> BTreeMap<NetworkId, Ipv4Addr> {
+pub(crate) fn addresses(host: u8) -> BTreeMap<NetworkId, Ipv4Addr> {
     BTreeMap::from([(BLUE, Ipv4Addr::new(10, 7, 0, host))])
 }
 
-pub fn labels(key: &str, value: &str) -> BTreeMap<String, String> {
+pub(crate) fn labels(key: &str, value: &str) -> BTreeMap<String, String> {
     BTreeMap::from([(key.to_owned(), value.to_owned())])
 }

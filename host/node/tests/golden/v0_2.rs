@@ -23,7 +23,7 @@ const SECRET: FileId = FileId(80);
 const CONFIG: FileId = FileId(81);
 
 /// The last command of version 0.1 stays the last one, because the state must not contain it.
-pub fn commands() -> Vec<Command> {
+pub(crate) fn commands() -> Vec<Command> {
     let mut commands = v0_1::commands();
     let last = commands.pop();
 
@@ -93,7 +93,7 @@ pub fn commands() -> Vec<Command> {
     commands
 }
 
-pub fn changes() -> Vec<Change> {
+pub(crate) fn changes() -> Vec<Change> {
     let mut changes = vec![Change::UndoUpdate {
         service: ServiceId(42),
         version: Index(12),
@@ -109,7 +109,7 @@ pub fn changes() -> Vec<Change> {
     changes
 }
 
-pub fn rows() -> Vec<Row> {
+pub(crate) fn rows() -> Vec<Row> {
     let mut rows = v0_1::rows();
     let cluster = Cluster {
         egress: Cluster::egress_default(),

@@ -20,10 +20,10 @@ use minicloud_node::manager::seal::SealKey;
 
 use crate::{v0_1, v0_2};
 
-pub const BACKUP: &str = "backup.tar";
+pub(crate) const BACKUP: &str = "backup.tar";
 
 /// Returns the content of the backup.
-pub fn backup(state: ClusterState) -> Contents {
+pub(crate) fn backup(state: ClusterState) -> Contents {
     let names = |name: &str| vec![name.to_owned()];
     let summary = BackupSummary {
         format: FORMAT_VERSION,
@@ -61,7 +61,7 @@ pub fn backup(state: ClusterState) -> Contents {
 }
 
 /// The last command of version 0.2 stays the last one, because the state must not contain it.
-pub fn commands() -> Vec<Command> {
+pub(crate) fn commands() -> Vec<Command> {
     let mut commands = v0_2::commands();
     let last = commands.pop();
     commands.push(Command::RaiseClusterVersion {
@@ -116,7 +116,7 @@ fn create_task_with_shared_template(commands: &[Command]) -> Command {
     }
 }
 
-pub fn rows() -> Vec<Row> {
+pub(crate) fn rows() -> Vec<Row> {
     let mut rows = v0_2::rows();
     for row in &mut rows {
         match row {

@@ -26,14 +26,14 @@ use serde_json::json;
 
 use crate::v0_3;
 
-pub fn backup(state: ClusterState) -> Contents {
+pub(crate) fn backup(state: ClusterState) -> Contents {
     let mut contents = v0_3::backup(state);
     contents.summary.version = "0.4.0".to_owned();
     contents
 }
 
 /// The last command of version 0.3 stays the last one, because the state must not contain it.
-pub fn commands() -> Vec<Command> {
+pub(crate) fn commands() -> Vec<Command> {
     let mut commands = v0_3::commands();
     let last = commands.pop();
     commands.push(Command::RaiseClusterVersion {
@@ -55,7 +55,7 @@ pub fn commands() -> Vec<Command> {
     commands
 }
 
-pub fn rows() -> Vec<Row> {
+pub(crate) fn rows() -> Vec<Row> {
     let mut rows = v0_3::rows();
     for row in &mut rows {
         match row {
@@ -284,7 +284,6 @@ fn route_clients() -> RouteClientsChange {
         trusted_proxies: ranges("192.0.2.0/24 2001:db8::/32"),
         proxy_protocol: ranges("198.51.100.7"),
         rate_limit: Some("600/m".parse().unwrap()),
-        ..RouteClientsChange::default()
     }
 }
 

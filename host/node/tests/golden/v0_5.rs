@@ -20,14 +20,14 @@ use serde_json::{Value, from_value, json};
 
 use crate::v0_4;
 
-pub fn backup(state: ClusterState) -> Contents {
+pub(crate) fn backup(state: ClusterState) -> Contents {
     let mut contents = v0_4::backup(state);
     contents.summary.version = "0.5.0".to_owned();
     contents
 }
 
 /// The last command of version 0.4 stays the last one, because the state must not contain it.
-pub fn commands() -> Vec<Command> {
+pub(crate) fn commands() -> Vec<Command> {
     let mut commands = v0_4::commands();
     let last = commands.pop();
 

@@ -174,7 +174,7 @@ fn create_large_volume(element: u64) -> Command {
 }
 
 /// Waits for a condition for at most a minute.
-pub async fn wait_until(condition: impl Fn() -> bool) {
+pub(crate) async fn wait_until(condition: impl Fn() -> bool) {
     let met = timeout(Duration::from_secs(60), async {
         while !condition() {
             sleep(Duration::from_millis(1)).await;
@@ -184,11 +184,11 @@ pub async fn wait_until(condition: impl Fn() -> bool) {
 }
 
 /// Returns the position of the leader.
-pub fn leader(world: &World) -> usize {
+pub(crate) fn leader(world: &World) -> usize {
     (0..3).find(|at| leads(world, *at)).unwrap()
 }
 
-pub fn leads(world: &World, at: usize) -> bool {
+pub(crate) fn leads(world: &World, at: usize) -> bool {
     let cluster = world.cluster(at);
     cluster.is_some_and(|cluster| cluster.leadership().borrow().leading)
 }

@@ -11,7 +11,7 @@ use rand::{Rng, SeedableRng};
 static SEED: AtomicU64 = AtomicU64::new(0);
 
 /// Determines the keys of the threads that start afterwards.
-pub fn seed(seed: u64) {
+pub(crate) fn seed(seed: u64) {
     SEED.store(seed, Ordering::Relaxed);
 }
 

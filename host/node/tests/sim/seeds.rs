@@ -108,7 +108,7 @@ fn one_seed_gives_one_history() {
 }
 
 /// Runs the calling test again for each seed, in a process of its own. A result then repeats exactly.
-pub fn in_own_processes(seeds: Range<u64>, check: fn(u64)) {
+pub(crate) fn in_own_processes(seeds: Range<u64>, check: fn(u64)) {
     if let Some(seed) = number(SEED_VARIABLE) {
         entropy::seed(seed);
         return std::thread::spawn(move || check(seed)).join().unwrap();

@@ -19,7 +19,7 @@ const UNKNOWN_INPUT: &str =
 /// A container has these files, so their absence must not end a script.
 const OF_BASE_IMAGE: [&str; 4] = ["/etc/profile", "/etc/os-release", "/.profile", "/.bashrc"];
 
-pub fn find(name: &str) -> Option<Utility> {
+pub(super) fn find(name: &str) -> Option<Utility> {
     Some(match name {
         // A task has one user, and its node sets the limits.
         ":" | "true" | "chown" | "chgrp" | "ulimit" | "sync" | "hash" => |_, _, _| Some(Ok(0)),
@@ -125,7 +125,7 @@ fn set(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
 }
 
 /// Returns the arguments after the options. `c` is one of them, for `sh -c`.
-pub fn set_options<'a>(state: &mut State, mut args: &'a [String]) -> Option<&'a [String]> {
+pub(super) fn set_options<'a>(state: &mut State, mut args: &'a [String]) -> Option<&'a [String]> {
     while let [first, rest @ ..] = args
         && let Some(letters) = first.strip_prefix(['-', '+']).filter(|it| *it != "-")
     {

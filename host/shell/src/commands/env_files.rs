@@ -13,7 +13,7 @@ enum Tool {
     EnvCmd,
 }
 
-pub fn find(name: &str) -> Option<Utility> {
+pub(super) fn find(name: &str) -> Option<Utility> {
     Some(match name {
         "dotenv" => |shell, args, place| run(shell, Tool::Dotenv, args, place),
         "env-cmd" => |shell, args, place| run(shell, Tool::EnvCmd, args, place),

@@ -20,7 +20,7 @@ enum Modes {
     Preserved,
 }
 
-pub fn find(name: &str) -> Option<Utility> {
+pub(super) fn find(name: &str) -> Option<Utility> {
     Some(match name {
         "mkdir" => make_folders,
         "touch" => touch,
@@ -68,7 +68,7 @@ fn with_operand(
 }
 
 /// Does the work for each path, and reports the failures.
-pub fn for_each(
+pub(super) fn for_each(
     shell: &mut Shell<'_>,
     utility: &str,
     names: &[&str],

@@ -9,7 +9,7 @@ const YES_LINES: usize = 1000;
 /// As in `xargs`, if a command has failed.
 const SOME_FAILED: u8 = 123;
 
-pub fn find(name: &str) -> Option<Utility> {
+pub(super) fn find(name: &str) -> Option<Utility> {
     Some(match name {
         "head" => |shell, args, _| take_lines(shell, args, |count, _| 0..count),
         "tail" => |shell, args, _| take_lines(shell, args, |count, all| all - count..all),

@@ -6,7 +6,7 @@ use crate::run::{Flow, Place, Ran, Shell, State};
 use crate::syntax::is_name;
 
 /// Of these tools, the shell has only the subcommand `run`.
-pub const TOOLS: [&str; 4] = ["pdm", "pipenv", "poetry", "uv"];
+pub(super) const TOOLS: [&str; 4] = ["pdm", "pipenv", "poetry", "uv"];
 /// The options of `uv run` that only choose how it updates the environment.
 const UV_OPTIONS: [&str; 7] = [
     "--frozen",
@@ -21,7 +21,7 @@ const UV_OPTIONS: [&str; 7] = [
 const NOT_INTERACTIVE: &str =
     "a task has no interactive shell: use sh -c 'COMMAND', or 'minicloud volume cp' for its files";
 
-pub fn find(name: &str) -> Option<Utility> {
+pub(super) fn find(name: &str) -> Option<Utility> {
     Some(match name {
         "sh" | "ash" | "dash" => |shell, args, place| script(shell, args, place, false),
         "bash" => |shell, args, place| script(shell, args, place, true),
@@ -91,7 +91,7 @@ fn exec(shell: &mut Shell<'_>, args: &[String], place: Place) -> Option<Ran> {
     )
 }
 
-pub fn env(shell: &mut Shell<'_>, mut args: &[String], place: Place) -> Option<Ran> {
+pub(super) fn env(shell: &mut Shell<'_>, mut args: &[String], place: Place) -> Option<Ran> {
     let mut state = shell.state.clone();
     while let [first, rest @ ..] = args {
         match first.split_once('=').filter(|(name, _)| is_name(name)) {

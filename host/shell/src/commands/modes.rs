@@ -8,7 +8,7 @@ use crate::{FileKind, System, path};
 
 pub const USUAL_MASK: u32 = 0o022;
 /// Tells the adapter of a program its mask, in octal.
-pub const MASK_VARIABLE: &str = "MINICLOUD_UMASK";
+pub(crate) const MASK_VARIABLE: &str = "MINICLOUD_UMASK";
 const ALL_BITS: u32 = 0o777;
 const STICKY: u32 = 0o1000;
 /// A container has more below these folders than a task.
@@ -16,13 +16,13 @@ const OF_BASE_IMAGE: [&str; 6] = ["/etc", "/home", "/opt", "/run", "/usr", "/var
 
 /// A mode such as `640` or `u+x,go=`.
 #[derive(Clone, Copy)]
-pub struct Notation<'a> {
+pub(super) struct Notation<'a> {
     text: &'a str,
     /// Limits the clauses that name nobody.
     mask: u32,
 }
 
-pub fn find(name: &str) -> Option<Utility> {
+pub(super) fn find(name: &str) -> Option<Utility> {
     Some(match name {
         "chmod" => change_modes,
         "umask" => change_mask,
@@ -67,7 +67,7 @@ fn change_mask(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> 
 }
 
 /// Letters name the bits that a new file keeps, and digits those that it loses.
-pub fn parse_mask(text: &str, old: u32) -> Option<u32> {
+pub(super) fn parse_mask(text: &str, old: u32) -> Option<u32> {
     let kept = || Notation::parse(text, 0)?.apply(!old & ALL_BITS, FileKind::File);
     octal(text)
         .or_else(|| Some(!kept()?))
@@ -80,13 +80,13 @@ fn octal(text: &str) -> Option<u32> {
 }
 
 impl<'a> Notation<'a> {
-    pub fn parse(text: &'a str, mask: u32) -> Option<Notation<'a>> {
+    pub(super) fn parse(text: &'a str, mask: u32) -> Option<Notation<'a>> {
         let notation = Notation { text, mask };
         notation.apply(0, FileKind::File).map(|_| notation)
     }
 
     /// Returns `None` if the text is invalid.
-    pub fn apply(self, mut mode: u32, kind: FileKind) -> Option<u32> {
+    pub(super) fn apply(self, mut mode: u32, kind: FileKind) -> Option<u32> {
         if let Some(number) = octal(self.text) {
             return Some(number);
         }

@@ -14,7 +14,7 @@ const KEYS: Table = Table::new(
     include_str!("../../../../adapters/javascript/node/node.keys"),
 );
 /// The options that only concern restarts or a compiler, and take a value.
-pub const IGNORED_WITH_VALUE: [&str; 9] = [
+pub(super) const IGNORED_WITH_VALUE: [&str; 9] = [
     "--watch-path",
     "--delay",
     "--exclude",
@@ -25,7 +25,7 @@ pub const IGNORED_WITH_VALUE: [&str; 9] = [
     "--signal",
     "--tsconfig",
 ];
-pub const COMPILERS: [&str; 5] = ["esbuild", "swc", "tsc", "tsc-alias", "tsup"];
+pub(super) const COMPILERS: [&str; 5] = ["esbuild", "swc", "tsc", "tsc-alias", "tsup"];
 /// What `--import` and `--require` may load.
 const PRELOADED: [&str; 5] = [
     "@swc-node/",
@@ -35,9 +35,9 @@ const PRELOADED: [&str; 5] = [
     "tsx",
 ];
 
-pub const NO_BUILD_IN_TASK: &str = "a task does not compile or build, so the command uses the files of the image: build them with RUN in the Dockerfile";
+pub(super) const NO_BUILD_IN_TASK: &str = "a task does not compile or build, so the command uses the files of the image: build them with RUN in the Dockerfile";
 
-pub fn find(name: &str) -> Option<Utility> {
+pub(super) fn find(name: &str) -> Option<Utility> {
     Some(match name {
         "node" | "nodejs" | "ts-node" | "ts-node-dev" | "tsnd" | "vite-node" => run,
         "tsx" => |shell, args, place| run(shell, without(args, "watch"), place),
@@ -54,12 +54,12 @@ pub fn find(name: &str) -> Option<Utility> {
     })
 }
 
-pub fn run(shell: &mut Shell<'_>, args: &[String], place: Place) -> Option<Ran> {
+pub(super) fn run(shell: &mut Shell<'_>, args: &[String], place: Place) -> Option<Ran> {
     run_with(shell, Vec::new(), args, place)
 }
 
 /// `passed` has options for the interpreter.
-pub fn run_with(
+pub(super) fn run_with(
     shell: &mut Shell<'_>,
     mut passed: Vec<String>,
     args: &[String],
@@ -139,7 +139,7 @@ fn run_module(shell: &mut Shell<'_>, module: String, rest: &[String], place: Pla
 }
 
 /// Returns `None` if no package of an image with sources has this program.
-pub fn program_of_package(
+pub(crate) fn program_of_package(
     shell: &mut Shell<'_>,
     name: &str,
     args: &[String],
@@ -161,7 +161,7 @@ pub fn program_of_package(
     None
 }
 
-pub fn has_sources(shell: &Shell<'_>) -> bool {
+pub(super) fn has_sources(shell: &Shell<'_>) -> bool {
     shell
         .system
         .package()
@@ -169,7 +169,7 @@ pub fn has_sources(shell: &Shell<'_>) -> bool {
 }
 
 /// Runs the module that a command calls `file`.
-pub fn start(shell: &mut Shell<'_>, file: &str, rest: &[String], place: Place) -> Ran {
+pub(super) fn start(shell: &mut Shell<'_>, file: &str, rest: &[String], place: Place) -> Ran {
     let package = shell
         .system
         .package()
@@ -201,13 +201,13 @@ pub fn start(shell: &mut Shell<'_>, file: &str, rest: &[String], place: Place) -
     shell.refuse(Refusal::Script(problem))
 }
 
-pub fn start_main(shell: &mut Shell<'_>, rest: &[String], place: Place) -> Ran {
+pub(super) fn start_main(shell: &mut Shell<'_>, rest: &[String], place: Place) -> Ran {
     let main = shell.system.package().map(|package| package.main.clone());
     run_module(shell, main.unwrap_or_default(), rest, place)
 }
 
 /// A step before the program has no effect. As the whole command, it would seem to have done its work.
-pub fn done_by_build(place: Place) -> Option<Ran> {
+pub(super) fn done_by_build(place: Place) -> Option<Ran> {
     (place != Place::Last).then_some(Ok(0))
 }
 
@@ -223,7 +223,7 @@ fn development_server(shell: &mut Shell<'_>, args: &[String], place: Place) -> O
 }
 
 /// Returns `None` if the file exists, since the program would lack its variables.
-pub fn skip_env_file(shell: &mut Shell<'_>, name: &str) -> Option<()> {
+pub(super) fn skip_env_file(shell: &mut Shell<'_>, name: &str) -> Option<()> {
     shell.system.kind(&shell.path(name)).is_none().then(|| {
         shell.system.note(&format!(
             "{name} is not in the image: give its variables to the service, as with 'env_file'"
@@ -231,7 +231,7 @@ pub fn skip_env_file(shell: &mut Shell<'_>, name: &str) -> Option<()> {
     })
 }
 
-pub fn without<'a>(args: &'a [String], word: &str) -> &'a [String] {
+pub(super) fn without<'a>(args: &'a [String], word: &str) -> &'a [String] {
     match args {
         [first, rest @ ..] if first == word => rest,
         _ => args,

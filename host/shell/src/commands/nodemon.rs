@@ -10,7 +10,7 @@ const WATCHING: [&str; 4] = ["--watch", "-w", "-e", "-i"];
 /// The settings that change what runs, and are not implemented.
 const UNSUPPORTED: [&str; 3] = ["cwd", "events", "execArgs"];
 
-pub fn find(name: &str) -> Option<Utility> {
+pub(super) fn find(name: &str) -> Option<Utility> {
     (name == "nodemon").then_some(run)
 }
 

@@ -23,7 +23,7 @@ enum Tool {
     Bun,
 }
 
-pub fn find(name: &str) -> Option<Utility> {
+pub(super) fn find(name: &str) -> Option<Utility> {
     Some(match name {
         "npm" => |shell, args, place| manager(shell, Tool::Npm, args, place),
         "pnpm" | "yarn" => |shell, args, place| manager(shell, Tool::Other, args, place),

@@ -34,7 +34,7 @@ struct Start {
     obstacles: Vec<Obstacle>,
 }
 
-pub fn find(name: &str) -> Option<Utility> {
+pub(super) fn find(name: &str) -> Option<Utility> {
     Some(match name {
         "pm2-runtime" | "pm2-docker" => run,
         "pm2" => |shell, args, place| {

@@ -41,7 +41,7 @@ struct Search<'a> {
     code: u8,
 }
 
-pub fn find(name: &str) -> Option<Utility> {
+pub(super) fn find(name: &str) -> Option<Utility> {
     (name == "find").then_some(search)
 }
 

@@ -47,7 +47,7 @@ struct Parser<'a> {
     syntax: Syntax,
 }
 
-pub fn find(name: &str) -> Option<Utility> {
+pub(super) fn find(name: &str) -> Option<Utility> {
     (name == "sed").then_some(sed)
 }
 

@@ -16,7 +16,7 @@ const FILES: [&str; 3] = [
 ];
 const KEYS: Table = Table::new("supervisord", include_str!("supervisord.keys"));
 /// The engine starts a program with this variable again, unless it ends with one of the listed exit codes.
-pub const RESTART_VARIABLE: &str = "MINICLOUD_RESTART_UNLESS";
+pub(super) const RESTART_VARIABLE: &str = "MINICLOUD_RESTART_UNLESS";
 const PRIORITY_DEFAULT: i32 = 999;
 
 type Section = BTreeMap<String, String>;
@@ -27,7 +27,7 @@ struct Job {
     state: State,
 }
 
-pub fn find(name: &str) -> Option<Utility> {
+pub(super) fn find(name: &str) -> Option<Utility> {
     (name == "supervisord").then_some(supervise)
 }
 

@@ -26,7 +26,7 @@ enum Brackets {
     Double,
 }
 
-pub fn find(name: &str) -> Option<Utility> {
+pub(super) fn find(name: &str) -> Option<Utility> {
     Some(match name {
         "test" => |shell, args, _| plain_test(shell, args),
         "[" => |shell, args, _| plain_test(shell, args.strip_suffix(&["]".to_owned()])?),
@@ -48,7 +48,7 @@ fn plain_test(shell: &mut Shell<'_>, args: &[String]) -> Option<Ran> {
     code.or(lacks_operand.then_some(2)).map(Ok)
 }
 
-pub fn extended_test(shell: &mut Shell<'_>, words: &[Word]) -> Ran {
+pub(crate) fn extended_test(shell: &mut Shell<'_>, words: &[Word]) -> Ran {
     let fields: Result<Vec<_>, _> = words.iter().map(|word| shell.field(word)).collect();
     let fields = fields?;
     evaluate(shell, &fields, Brackets::Double)

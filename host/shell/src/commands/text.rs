@@ -9,7 +9,7 @@ use crate::posix::{self, Syntax};
 use crate::process::has_zone_file;
 use crate::run::{Place, Ran, Shell};
 
-pub fn find(name: &str) -> Option<Utility> {
+pub(super) fn find(name: &str) -> Option<Utility> {
     Some(match name {
         "echo" => echo,
         "printf" => printf,

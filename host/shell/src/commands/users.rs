@@ -7,7 +7,7 @@ use crate::run::{Place, Ran, Shell};
 /// The id of every named user and group but root, as in Python.
 const NAMED_ID: &str = "1000";
 
-pub fn find(name: &str) -> Option<Utility> {
+pub(super) fn find(name: &str) -> Option<Utility> {
     Some(match name {
         "gosu" | "su-exec" => |shell, args, place| {
             let (user, command) = args.split_first()?;
@@ -21,7 +21,7 @@ pub fn find(name: &str) -> Option<Utility> {
 }
 
 /// These have no effect in a task. A build has them as programs, because it lists them in a note.
-pub fn manages_users(name: &str) -> bool {
+pub(crate) fn manages_users(name: &str) -> bool {
     "addgroup adduser groupadd groupmod useradd usermod"
         .split(' ')
         .any(|known| known == name)
@@ -64,7 +64,7 @@ fn id(shell: &mut Shell<'_>, args: &[String], _: Place) -> Option<Ran> {
     Some(shell.print(format!("{}\n", number_of(owner))))
 }
 
-pub fn user_id<'a>(shell: &'a Shell<'_>) -> &'a str {
+pub(crate) fn user_id<'a>(shell: &'a Shell<'_>) -> &'a str {
     number_of(owners(shell).0)
 }
 

@@ -5,12 +5,12 @@ use super::{Options, Utility};
 use crate::run::{Place, Ran, Shell};
 
 /// Projects have copies of these scripts, which need more of Bash than this shell has.
-pub const SCRIPTS: [&str; 4] = ["wait-for-it", "wait-for-it.sh", "wait-for", "wait-for.sh"];
+pub(super) const SCRIPTS: [&str; 4] = ["wait-for-it", "wait-for-it.sh", "wait-for", "wait-for.sh"];
 const SCRIPT_SECONDS_DEFAULT: u32 = 15;
 const POSTGRES_OPTIONS: &str =
     "h= host= p= port= U= user= username= d= dbname= t= timeout= q quiet w c= command=";
 
-pub fn find(name: &str) -> Option<Utility> {
+pub(super) fn find(name: &str) -> Option<Utility> {
     Some(match name {
         "sleep" => sleep,
         "nc" | "ncat" | "netcat" => netcat,

@@ -32,7 +32,7 @@ pub(crate) struct State {
 
 impl State {
     /// The state of a shell that has just started.
-    pub fn of_process(mut env: BTreeMap<String, String>, folder: &str) -> State {
+    pub(crate) fn of_process(mut env: BTreeMap<String, String>, folder: &str) -> State {
         env.insert("PWD".to_owned(), folder.to_owned());
         State {
             exported: env.keys().cloned().collect(),
@@ -43,17 +43,17 @@ impl State {
         }
     }
 
-    pub fn env(&self) -> BTreeMap<String, String> {
+    pub(crate) fn env(&self) -> BTreeMap<String, String> {
         let mut env = self.variables.clone();
         env.retain(|name, _| self.exported.contains(name));
         env
     }
 
-    pub fn mask(&self) -> u32 {
+    pub(crate) fn mask(&self) -> u32 {
         self.mask.unwrap_or(USUAL_MASK)
     }
 
-    pub fn has_option(&self, letter: char) -> bool {
+    pub(crate) fn has_option(&self, letter: char) -> bool {
         self.options.contains(&letter)
     }
 }

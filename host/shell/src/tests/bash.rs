@@ -49,7 +49,7 @@ fn scripts_do_what_they_do_in_bash() {
     compare_with("bash", SCRIPTS);
 }
 
-pub fn compare_with(shell: &str, scripts: &[&str]) {
+pub(super) fn compare_with(shell: &str, scripts: &[&str]) {
     for (number, script) in scripts.iter().enumerate() {
         let folder = std::env::temp_dir().join(format!("{shell}-{}-{number}", std::process::id()));
         std::fs::create_dir(&folder).unwrap();

@@ -6,7 +6,7 @@ fn pairs(items: &[(&str, &str)]) -> BTreeMap<String, String> {
     owned.collect()
 }
 
-pub fn package() -> Package {
+pub(super) fn package() -> Package {
     Package {
         folder: "/app".to_owned(),
         main: "/app/src/index.ts".to_owned(),
@@ -41,7 +41,7 @@ fn effect(script: &str) -> String {
     effect_in(package(), script)
 }
 
-pub fn effect_in(package: Package, script: &str) -> String {
+pub(super) fn effect_in(package: Package, script: &str) -> String {
     let mut fake = Fake {
         package: Some(package),
         ..Fake::default()

@@ -42,7 +42,7 @@ struct Progress {
 }
 
 /// Runs `cargo build`, which compiles these packages unless they are up to date.
-pub fn show(mut cargo: Command, packages: BTreeSet<String>) -> anyhow::Result<()> {
+pub(super) fn show(mut cargo: Command, packages: BTreeSet<String>) -> anyhow::Result<()> {
     cargo.args(["--quiet", "--message-format=json-render-diagnostics"]);
     let mut cargo = cargo
         .stdout(Stdio::piped())

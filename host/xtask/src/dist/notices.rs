@@ -65,7 +65,7 @@ const PAGES: [(&str, &str); 2] = [
 ];
 
 /// Writes the notices to a folder.
-pub fn write(folder: &Path) -> anyhow::Result<()> {
+pub(super) fn write(folder: &Path) -> anyhow::Result<()> {
     let work = run::target_dir().join("notices");
     fs::create_dir_all(&work)?;
     let mut notices = INTRODUCTION.to_owned();

@@ -46,11 +46,11 @@ const GEMS: [(&str, &str); 3] = [
 ];
 
 /// The packages that are missing, and that may be installed.
-pub struct MissingPackages(Vec<&'static str>);
+pub(crate) struct MissingPackages(Vec<&'static str>);
 
 impl MissingPackages {
     /// Names the missing packages. On a terminal, asks whether to install them.
-    pub fn find() -> anyhow::Result<MissingPackages> {
+    pub(crate) fn find() -> anyhow::Result<MissingPackages> {
         let missing = CLIENTS.iter().filter(|(program, _)| !run::exists(program));
         let installed = run::output("gem", &["list", "--no-versions"]).unwrap_or_default();
         let gems = GEMS
@@ -81,7 +81,7 @@ impl MissingPackages {
     }
 
     /// Like [`MissingPackages::find`], for packages that only some tests need.
-    pub fn ask_for(packages: &[&'static str]) -> anyhow::Result<MissingPackages> {
+    pub(crate) fn ask_for(packages: &[&'static str]) -> anyhow::Result<MissingPackages> {
         eprintln!(
             "The tests need these Debian packages: {}",
             packages.join(" ")
@@ -90,7 +90,7 @@ impl MissingPackages {
         Ok(MissingPackages(packages.to_vec()))
     }
 
-    pub fn install(self) -> anyhow::Result<()> {
+    pub(crate) fn install(self) -> anyhow::Result<()> {
         if self.0.is_empty() {
             return Ok(());
         }

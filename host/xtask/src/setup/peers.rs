@@ -15,7 +15,7 @@ const PEERS: &str = "peers";
 ///
 /// The Debian packages are only unpacked, not installed. Debian would start each program as a
 /// service, on the ports that minicloud needs.
-pub fn peers() -> anyhow::Result<()> {
+pub(crate) fn peers() -> anyhow::Result<()> {
     MissingPackages::find()?.install()?;
     for (program, package) in [
         ("docker-registry", "docker-registry"),
@@ -28,12 +28,12 @@ pub fn peers() -> anyhow::Result<()> {
     redis_server()
 }
 
-pub fn postgres() {
+pub(super) fn postgres() {
     unpack_if_possible("pg_ctlcluster", "postgresql");
 }
 
 /// The engine of Docker, and a program for its containers.
-pub fn docker() {
+pub(crate) fn docker() {
     unpack_if_possible("dockerd", "docker.io");
     unpack_if_possible("busybox", "busybox-static");
 }
@@ -44,7 +44,7 @@ fn unpack_if_possible(program: &str, package: &str) {
     }
 }
 
-pub fn peer_program(name: &str) -> PathBuf {
+pub(crate) fn peer_program(name: &str) -> PathBuf {
     run::target_dir().join(PEERS).join("usr/bin").join(name)
 }
 
@@ -68,7 +68,7 @@ const WASMTIME_EDIT: &str = r#"/^ *self.add_to_linker(&mut linker)?;/a\
 
 /// Builds wasmtime, unless it was built before. One on the search path could have another version.
 /// Like the releases of its makers, it aborts on a panic and has no link-time optimisation.
-pub fn wasmtime() -> anyhow::Result<()> {
+pub(crate) fn wasmtime() -> anyhow::Result<()> {
     if peer_program("wasmtime").is_file() {
         return Ok(());
     }

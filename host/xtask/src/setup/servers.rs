@@ -13,7 +13,7 @@ const PACKAGES: [&str; 5] = [
 const CONTENT: &str =
     "--include=systemd,systemd-sysv,dbus,dbus-user-session,openssh-server,sudo,ca-certificates";
 
-pub fn debian_server() -> anyhow::Result<()> {
+pub(crate) fn debian_server() -> anyhow::Result<()> {
     let root = run::target_dir().join("debian-12");
     let has_tools = [
         "debootstrap",

@@ -9,19 +9,19 @@ use super::{WASM_TARGET, build_requirements};
 use crate::run;
 
 /// The Cargo workspace of the guests.
-pub const SQLITE_WORKSPACE: &str = "guests/sqlite";
-pub const NODE_WORKSPACE: &str = "guests/node";
+pub(crate) const SQLITE_WORKSPACE: &str = "guests/sqlite";
+pub(crate) const NODE_WORKSPACE: &str = "guests/node";
 
 /// Builds `sqlite.wasm`, `migrate.wasm` and `test-sqlite.wasm` in `guests/target/wasm32-wasip2/release`.
 ///
 /// The build script of `host/bundled` sets the same variables, so that SQLite is compiled only once.
-pub fn sqlite() -> anyhow::Result<()> {
+pub(crate) fn sqlite() -> anyhow::Result<()> {
     run::announce("Building SQLite for WebAssembly");
     with_c_compiler(SQLITE_WORKSPACE, "build")
 }
 
 /// It has code only for WebAssembly, so no build of tests lints it.
-pub fn lint_node() -> anyhow::Result<()> {
+pub(crate) fn lint_node() -> anyhow::Result<()> {
     with_c_compiler(NODE_WORKSPACE, "check")
 }
 
@@ -56,7 +56,7 @@ fn with_c_compiler(workspace: &str, command: &str) -> anyhow::Result<()> {
 }
 
 /// Builds the test guest for this machine, as `guests/target/release/test-sqlite`.
-pub fn native_sqlite() -> anyhow::Result<()> {
+pub(crate) fn native_sqlite() -> anyhow::Result<()> {
     let build = [
         "build",
         "--package=test-sqlite",

@@ -39,20 +39,20 @@ const COMPONENTIZE_PY: PythonPackage = (
 const JCO: (&str, &str) = ("jco", "@bytecodealliance/jco@1.42.0");
 
 /// Installs the clients from PyPI, if possible. Tests without their client are skipped.
-pub fn python_clients() {
+pub(crate) fn python_clients() {
     for package in PYTHON {
         python_if_possible(*package);
     }
 }
 
 /// Installs the servers for the tests of the recipes, if possible.
-pub fn servers() {
+pub(crate) fn servers() {
     python_if_possible(AIOSMTPD);
     super::peers::postgres();
 }
 
 /// Installs the tools that build components from Python and JavaScript, if possible.
-pub fn build_tools() {
+pub(crate) fn build_tools() {
     python_if_possible(COMPONENTIZE_PY);
     if let Err(error) = jco() {
         eprintln!(
@@ -63,17 +63,17 @@ pub fn build_tools() {
 }
 
 /// Returns the path of the linter for Python. Installs it if it is missing.
-pub fn ruff() -> anyhow::Result<String> {
+pub(crate) fn ruff() -> anyhow::Result<String> {
     python_program("ruff", RUFF)
 }
 
 /// Returns the path of the type checker for Python. Installs it if it is missing.
-pub fn mypy() -> anyhow::Result<String> {
+pub(crate) fn mypy() -> anyhow::Result<String> {
     python_program("mypy", MYPY)
 }
 
 /// Returns the same after it has installed the packages whose types the templates use.
-pub fn mypy_with_frameworks() -> anyhow::Result<String> {
+pub(crate) fn mypy_with_frameworks() -> anyhow::Result<String> {
     let program = mypy()?;
     let venv = run::target_dir().join("mypy").display().to_string();
     let imports = ["-c", "import fastapi, flask, starlette, tomli"];
@@ -86,7 +86,7 @@ pub fn mypy_with_frameworks() -> anyhow::Result<String> {
 }
 
 /// Returns the folder of an installation of Go. Installs one with micromamba if the machine has none that is recent.
-pub fn go() -> anyhow::Result<String> {
+pub(crate) fn go() -> anyhow::Result<String> {
     let folder = run::target_dir().join("go").display().to_string();
     let root_of = |program: &str| {
         let settings = run::output(program, &["env", "GOVERSION", "GOROOT"])?;
@@ -122,7 +122,7 @@ pub fn go() -> anyhow::Result<String> {
 }
 
 /// Returns the path of the program that gives Cargo a C compiler for other systems.
-pub fn cargo_zigbuild() -> anyhow::Result<String> {
+pub(crate) fn cargo_zigbuild() -> anyhow::Result<String> {
     python("zig", ZIG, "ziglang")?;
     Ok(run::target_dir()
         .join("zig/bin/cargo-zigbuild")
@@ -193,12 +193,12 @@ fn jco() -> anyhow::Result<()> {
 }
 
 /// Returns the path of the program that checks dependencies.
-pub fn cargo_deny() -> anyhow::Result<String> {
+pub(crate) fn cargo_deny() -> anyhow::Result<String> {
     rust_program("cargo-deny", "0.19.0")
 }
 
 /// Returns the path of the program that collects the licences of dependencies.
-pub fn cargo_about() -> anyhow::Result<String> {
+pub(crate) fn cargo_about() -> anyhow::Result<String> {
     // It compares each file of each crate with all known licences, which is too slow without optimisation.
     let options = [
         "--features=cli",
@@ -211,12 +211,12 @@ pub fn cargo_about() -> anyhow::Result<String> {
 }
 
 /// Returns the path of the program that builds the site of the manual.
-pub fn mdbook() -> anyhow::Result<String> {
+pub(crate) fn mdbook() -> anyhow::Result<String> {
     rust_program("mdbook", "0.5.2")
 }
 
 /// Returns the path of the program that checks links.
-pub fn lychee() -> anyhow::Result<String> {
+pub(crate) fn lychee() -> anyhow::Result<String> {
     rust_program("lychee", "0.23.0")
 }
 

@@ -20,7 +20,7 @@ struct Programs {
     volumes: TestProgram,
 }
 
-pub fn test(report: &Report, packages: MissingPackages) -> anyhow::Result<()> {
+pub(super) fn test(report: &Report, packages: MissingPackages) -> anyhow::Result<()> {
     let ordinary = super::prepare(report, packages)?;
     let slow = end_to_end(&ordinary)?.list(&["--ignored"])?;
     if let Some(prefix) = unused_prefix(&slow) {

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use crate::run;
 
 /// Returns the path of the binary. Cargo does nothing if no file has changed since the last call.
-pub fn install() -> anyhow::Result<PathBuf> {
+pub(super) fn install() -> anyhow::Result<PathBuf> {
     let folder = run::target_dir().join("installed");
     let root = folder.display().to_string();
     let repository = format!("{root}/source.git");

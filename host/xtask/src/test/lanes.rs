@@ -2,7 +2,7 @@
 
 /// The tests of one lane run one after the other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Lane {
+pub(super) enum Lane {
     /// Builds projects, which share a target directory.
     Builds,
     Faults,
@@ -41,14 +41,14 @@ const PREFIXES: [(&str, Lane); 22] = [
 ];
 
 impl Lane {
-    pub fn of(test: &str) -> Lane {
+    pub(super) fn of(test: &str) -> Lane {
         let found = PREFIXES.iter().find(|(prefix, _)| test.starts_with(prefix));
         found.map_or(Lane::Waits, |(_, lane)| *lane)
     }
 }
 
 /// Returns a prefix that matches none of the tests. A test with a new name could otherwise be left out unnoticed.
-pub fn unused_prefix(tests: &[String]) -> Option<&'static str> {
+pub(super) fn unused_prefix(tests: &[String]) -> Option<&'static str> {
     let mut prefixes = PREFIXES.into_iter().map(|(prefix, _)| prefix);
     prefixes.find(|prefix| !tests.iter().any(|test| test.starts_with(prefix)))
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use crate::report::Tally;
 
 /// Counts the results in the standard output and the standard error of a program.
-pub fn tally(out: &str, err: &str) -> Tally {
+pub(super) fn tally(out: &str, err: &str) -> Tally {
     // A test can print the output of another test program, so only the last summary counts.
     let (before, summary) = out.rsplit_once("\ntest result: ").unwrap_or_default();
     let count = |word: &str| {
@@ -43,17 +43,17 @@ fn skipped_test(line: &str) -> Option<(&str, &str)> {
     (!name.contains(' ')).then_some((name, reason))
 }
 
-pub fn is_success(line: &str) -> bool {
+pub(super) fn is_success(line: &str) -> bool {
     line.starts_with("test ") && line.ends_with(" ... ok")
 }
 
 /// Whether a line is about a test that has failed, or may hang.
-pub fn is_alarming(line: &str) -> bool {
+pub(super) fn is_alarming(line: &str) -> bool {
     let has_failed = line.ends_with(" ... FAILED");
     line.starts_with("test ") && (has_failed || line.contains(" has been running for over "))
 }
 
-pub fn without_successes(out: &str) -> String {
+pub(super) fn without_successes(out: &str) -> String {
     let is_news = |line: &&str| !is_success(line) && !line.contains(" ... ignored");
     out.lines().filter(is_news).collect::<Vec<_>>().join("\n")
 }

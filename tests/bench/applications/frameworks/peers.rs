@@ -29,19 +29,19 @@ const NODE_JS: &str = "env NODE_ENV=production node server.mjs";
 const ON_PORT: &str = "env NODE_ENV=production HOST=127.0.0.1 PORT=$1 node";
 const UVICORN: &str = ".venv/bin/uvicorn app:app --port $1 --no-access-log";
 
-pub struct Peer {
+pub(crate) struct Peer {
     pub name: &'static str,
     /// A script of the shell, which gets its port as an argument.
     script: String,
 }
 
 /// Stops gracefully, because the workers of Gunicorn would survive a kill.
-pub struct Running(pub ReferenceServer);
+pub(crate) struct Running(pub ReferenceServer);
 
 impl Peer {
     /// The usual ways to use all cores. The threads of Gunicorn keep the connections of clients, and its
     /// synchronous workers do not.
-    pub fn native(node: &Node, template: &str, project: &Path) -> anyhow::Result<Vec<Peer>> {
+    pub(crate) fn native(node: &Node, template: &str, project: &Path) -> anyhow::Result<Vec<Peer>> {
         let cores = std::thread::available_parallelism().map_or(1, NonZero::get);
         let mut commands = Vec::new();
         match template {
@@ -72,7 +72,7 @@ impl Peer {
     }
 
     /// One process, which starts fastest.
-    pub fn single(node: &Node, template: &str, project: &Path) -> anyhow::Result<Peer> {
+    pub(crate) fn single(node: &Node, template: &str, project: &Path) -> anyhow::Result<Peer> {
         install(template, project)?;
         match template {
             "hono" => Peer::new("node", node, project, &format!("{NODE_JS} 1 $1")),
@@ -92,7 +92,7 @@ impl Peer {
         Ok(Peer { name, script })
     }
 
-    pub fn start(&self) -> anyhow::Result<Running> {
+    pub(crate) fn start(&self) -> anyhow::Result<Running> {
         let server = ReferenceServer::start(Path::new("sh"), |_, address| {
             let port = address.port().to_string();
             Ok(["-c", &self.script, "sh", &port].map(str::to_owned).into())

@@ -38,7 +38,7 @@ const EXPRESS_BUILD: &str = "npm install --silent --ignore-scripts pg@8
 const EXPRESS_TABLE: &str =
     "CREATE TABLE notes (id SERIAL PRIMARY KEY, text TEXT NOT NULL, created_at TEXT DEFAULT now())";
 
-pub struct Native {
+pub(super) struct Native {
     nginx: Proxy,
     server: Running,
     postgres: Postgres,
@@ -46,7 +46,7 @@ pub struct Native {
 
 impl Native {
     /// `keys` is the folder of the certificate.
-    pub fn start(template: &str, project: &Path, keys: &Path) -> anyhow::Result<Native> {
+    pub(super) fn start(template: &str, project: &Path, keys: &Path) -> anyhow::Result<Native> {
         let postgres = Postgres::alone()?;
         let variables = format!(
             "export PGHOST=127.0.0.1 PGPORT={} PGUSER=postgres NODE_ENV=production \
@@ -79,12 +79,12 @@ impl Native {
         })
     }
 
-    pub fn address(&self) -> SocketAddr {
+    pub(super) fn address(&self) -> SocketAddr {
         self.nginx.address()
     }
 
     /// The memory of all its processes.
-    pub fn bytes(&self) -> anyhow::Result<u64> {
+    pub(super) fn bytes(&self) -> anyhow::Result<u64> {
         let first = [self.nginx.pid(), self.server.0.pid(), self.postgres.pid()?];
         first.into_iter().map(proportional_bytes).sum()
     }

@@ -17,7 +17,7 @@ use crate::support::programs::{installed, run};
 use crate::support::{Cluster, DNS_PORT, Node, quote, wait_until};
 
 /// Stops a manager, and decrypts all private keys with the files in its data directory.
-pub fn stolen_keys(manager: &Node) -> BTreeMap<String, Vec<u8>> {
+pub(super) fn stolen_keys(manager: &Node) -> BTreeMap<String, Vec<u8>> {
     manager.ok("stop");
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let _context = runtime.enter();

@@ -10,14 +10,14 @@ use super::site::{HTTP_PORT, HTTPS_PORT, Pair};
 use crate::support::programs::{Background, installed, output};
 use crate::support::{Cluster, Node, quote, wait_for, wait_until, words};
 
-pub const ACME_PORT: u16 = 14000;
+pub(super) const ACME_PORT: u16 = 14000;
 const MANAGEMENT_PORT: u16 = 15000;
 const DNS_PORT: u16 = 18053;
 /// Nothing listens on these ports, unless the test creates a [`Gate`].
-pub const GATE_PORT: u16 = 15002;
-pub const CLOSED_PORT: u16 = 15003;
+pub(super) const GATE_PORT: u16 = 15002;
+pub(super) const CLOSED_PORT: u16 = 15003;
 
-pub struct Pebble {
+pub(super) struct Pebble {
     pub process: Background,
     /// The root of the certificates that it issues. Each start creates a new one.
     pub root: PathBuf,
@@ -25,17 +25,17 @@ pub struct Pebble {
 }
 
 /// The address and the HTTPS certificate of an ACME server. They outlive its process.
-pub struct Server {
+pub(super) struct Server {
     pub ip: IpAddr,
     pub pair: Pair,
 }
 
-pub fn is_installed() -> bool {
+pub(super) fn is_installed() -> bool {
     installed(&["pebble", "pebble-challtestsrv", "curl", "openssl"])
 }
 
 impl Server {
-    pub fn new(cluster: &Cluster, last_octet: u8) -> Server {
+    pub(super) fn new(cluster: &Cluster, last_octet: u8) -> Server {
         let ip = cluster.address(last_octet);
         Server {
             ip,
@@ -44,12 +44,12 @@ impl Server {
     }
 
     /// Makes the cluster use the directory at this path.
-    pub fn select(&self, node: &Node, path: &str) {
+    pub(super) fn select(&self, node: &Node, path: &str) {
         self.select_at(node, ACME_PORT, path);
     }
 
     /// ACME stays off until the node reports this directory, so that no defect can lead to the default one.
-    pub fn select_at(&self, node: &Node, port: u16, path: &str) {
+    pub(super) fn select_at(&self, node: &Node, port: u16, path: &str) {
         let directory = format!("https://{}:{port}/{path}", self.ip);
         node.ok(&format!(
             "update --acme-email none --acme-directory {directory} --acme-ca {}",
@@ -61,7 +61,7 @@ impl Server {
     }
 
     /// Starts Pebble, for which all names lead to `target`. `settings` replace parts of its configuration.
-    pub fn start(&self, target: &Node, settings: &Value) -> Pebble {
+    pub(super) fn start(&self, target: &Node, settings: &Value) -> Pebble {
         let ip = self.ip;
         let mut dns = Command::new("pebble-challtestsrv");
         dns.args(words(&format!(
@@ -117,7 +117,7 @@ impl Server {
 
 impl Pebble {
     /// Stops Pebble, and returns how many orders it has received.
-    pub fn stop(self) -> usize {
+    pub(super) fn stop(self) -> usize {
         self.process.signal(rustix::process::Signal::KILL);
         let lines = std::iter::from_fn(|| self.process.next_line());
         lines.filter(|line| line.contains("Added order")).count()
@@ -125,7 +125,7 @@ impl Pebble {
 }
 
 /// Holds the connections of an HTTP-01 validation, so that a test can act in the middle of an order.
-pub struct Gate {
+pub(super) struct Gate {
     listener: TcpListener,
     held: Vec<TcpStream>,
 }
@@ -134,7 +134,7 @@ impl Gate {
     /// Pebble validates each challenge three times in parallel.
     const CONNECTIONS: usize = 3;
 
-    pub fn before(node: &Node) -> Gate {
+    pub(super) fn before(node: &Node) -> Gate {
         let listener = TcpListener::bind((node.ip, GATE_PORT)).unwrap();
         listener.set_nonblocking(true).unwrap();
         Gate {
@@ -143,7 +143,7 @@ impl Gate {
         }
     }
 
-    pub fn wait_for_validation(&mut self) {
+    pub(super) fn wait_for_validation(&mut self) {
         for _ in 0..Gate::CONNECTIONS {
             let (stream, _) = wait_for("Pebble validates", || self.listener.accept().ok());
             self.held.push(stream);
@@ -151,7 +151,7 @@ impl Gate {
     }
 
     /// Returns the path that Pebble has requested.
-    pub fn path(&self) -> String {
+    pub(super) fn path(&self) -> String {
         wait_for("Pebble sends its request", || {
             let mut bytes = [0; 1024];
             let length = self.held[0].peek(&mut bytes).unwrap();
@@ -163,7 +163,7 @@ impl Gate {
     }
 
     /// Passes the connections on to the node.
-    pub fn open(self) {
+    pub(super) fn open(self) {
         for client in self.held {
             let node = TcpStream::connect((client.local_addr().unwrap().ip(), HTTP_PORT)).unwrap();
             let back = (node.try_clone().unwrap(), client.try_clone().unwrap());

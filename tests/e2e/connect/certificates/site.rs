@@ -6,13 +6,13 @@ use serde_json::Value;
 use crate::support::programs::{output, run_command};
 use crate::support::{Cluster, Node, quote, wait_for, wait_until};
 
-pub const HTTP_PORT: u16 = 18080;
-pub const HTTPS_PORT: u16 = 18443;
-pub const SHOP: &str = "shop.example.com";
-pub const ECDSA: &str = "ec -pkeyopt ec_paramgen_curve:P-256";
+pub(super) const HTTP_PORT: u16 = 18080;
+pub(super) const HTTPS_PORT: u16 = 18443;
+pub(super) const SHOP: &str = "shop.example.com";
+pub(super) const ECDSA: &str = "ec -pkeyopt ec_paramgen_curve:P-256";
 
 /// Creates the service `site`. It needs no task, because the node ends the TLS connections.
-pub fn create_site(node: &Node, hosts: &[&str]) {
+pub(super) fn create_site(node: &Node, hosts: &[&str]) {
     node.ok(&format!(
         "update --http-port {HTTP_PORT} --https-port {HTTPS_PORT}"
     ));
@@ -23,7 +23,7 @@ pub fn create_site(node: &Node, hosts: &[&str]) {
 }
 
 /// Whether the node answers with a certificate that `curl` accepts with this root.
-pub fn serves(node: &Node, host: &str, root: &Path) -> bool {
+pub(super) fn serves(node: &Node, host: &str, root: &Path) -> bool {
     let command = format!(
         "curl -s --noproxy * --max-time 30 --cacert {} --resolve {host}:{HTTPS_PORT}:{} https://{host}:{HTTPS_PORT}/",
         quote(root),
@@ -33,14 +33,14 @@ pub fn serves(node: &Node, host: &str, root: &Path) -> bool {
 }
 
 #[track_caller]
-pub fn wait_until_served(node: &Node, host: &str, root: &Path) {
+pub(super) fn wait_until_served(node: &Node, host: &str, root: &Path) {
     wait_until(&format!("{} serves {host}", node.ip), || {
         serves(node, host, root)
     });
 }
 
 /// Returns null if there is no such certificate.
-pub fn inspect(node: &Node, name: &str) -> Value {
+pub(super) fn inspect(node: &Node, name: &str) -> Value {
     node.json(&format!("cert inspect {name}"))
         .unwrap_or_default()[0]
         .clone()
@@ -48,7 +48,7 @@ pub fn inspect(node: &Node, name: &str) -> Value {
 
 /// Waits until the line of this certificate in `cert ls` contains the text, and returns the line.
 #[track_caller]
-pub fn wait_for_line(node: &Node, name: &str, text: &str) -> String {
+pub(super) fn wait_for_line(node: &Node, name: &str, text: &str) -> String {
     wait_for(&format!("'cert ls' shows '{text}' for {name}"), || {
         let table = String::from_utf8(node.cli("cert ls").stdout).unwrap();
         let mut lines = table.lines().map(str::to_owned);
@@ -57,21 +57,21 @@ pub fn wait_for_line(node: &Node, name: &str, text: &str) -> String {
 }
 
 /// Writes the root of the local authority to a file.
-pub fn local_root(cluster: &Cluster) -> PathBuf {
+pub(super) fn local_root(cluster: &Cluster) -> PathBuf {
     let path = cluster.folder().join("local-root.pem");
     std::fs::write(&path, cluster.nodes[0].ok("cert ca")).unwrap();
     path
 }
 
 /// The files of a self-signed certificate.
-pub struct Pair {
+pub(super) struct Pair {
     pub cert: PathBuf,
     pub key: PathBuf,
 }
 
 impl Pair {
     /// The certificate is valid for 30 days.
-    pub fn create(cluster: &Cluster, name: &str, algorithm: &str, names: &str) -> Pair {
+    pub(super) fn create(cluster: &Cluster, name: &str, algorithm: &str, names: &str) -> Pair {
         let pair = Pair::in_folder(cluster, name);
         output(&format!(
             "openssl req -x509 -newkey {algorithm} -nodes -days 30 -subj /O={name} -addext subjectAltName={names} -out {} -keyout {}",
@@ -82,7 +82,7 @@ impl Pair {
     }
 
     /// The certificate is valid from the start of one year to the start of the other.
-    pub fn for_years(cluster: &Cluster, host: &str, from: i32, until: i32) -> Pair {
+    pub(super) fn for_years(cluster: &Cluster, host: &str, from: i32, until: i32) -> Pair {
         let mut params = rcgen::CertificateParams::new(vec![host.to_owned()]).unwrap();
         params.not_before = rcgen::date_time_ymd(from, 1, 1);
         params.not_after = rcgen::date_time_ymd(until, 1, 1);
@@ -101,7 +101,7 @@ impl Pair {
         }
     }
 
-    pub fn add_command(&self) -> String {
+    pub(super) fn add_command(&self) -> String {
         format!(
             "cert add mine --cert {} --key {}",
             quote(&self.cert),

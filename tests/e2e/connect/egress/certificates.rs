@@ -5,7 +5,7 @@ use crate::support::quote;
 
 const UNTRUSTED: &str = "is not trusted; add its authority with --egress-ca FILE";
 
-pub fn check(world: &World) {
+pub(super) fn check(world: &World) {
     let flag = |name| format!("--egress-ca {}", quote(world.nginx.file(name)));
     let flags = ["service-ca.pem", "self-signed.pem", "expired.pem"].map(flag);
     let trusting = world.probes("trusting", &flags.join(" "));

@@ -15,7 +15,7 @@ use super::world::{PUBLIC, PUBLIC_V6};
 /// - `missing` does not exist
 /// - `silent` gets no answer
 #[derive(Clone, Default)]
-pub struct Dns(Arc<Mutex<Zone>>);
+pub(super) struct Dns(Arc<Mutex<Zone>>);
 
 #[derive(Default)]
 struct Zone {
@@ -24,7 +24,7 @@ struct Zone {
 }
 
 impl Dns {
-    pub async fn serve(self, socket: std::net::UdpSocket) {
+    pub(super) async fn serve(self, socket: std::net::UdpSocket) {
         socket.set_nonblocking(true).unwrap();
         let socket = UdpSocket::from_std(socket).unwrap();
 
@@ -38,14 +38,14 @@ impl Dns {
         }
     }
 
-    pub fn change_at_second_look_up(&self, name: &str, address: &str) {
+    pub(super) fn change_at_second_look_up(&self, name: &str, address: &str) {
         let mut zone = self.0.lock().unwrap();
         zone.later_addresses
             .insert(name.to_owned(), address.parse().unwrap());
     }
 
     /// Counts the queries for names that contain this text.
-    pub fn queries(&self, text: &str) -> usize {
+    pub(super) fn queries(&self, text: &str) -> usize {
         let zone = self.0.lock().unwrap();
         zone.queries
             .iter()

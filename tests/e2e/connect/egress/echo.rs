@@ -10,15 +10,15 @@ use tokio::runtime::Runtime;
 use crate::support::namespace::Namespace;
 
 /// Returns each datagram, and the data of a connection after its end. It also answers `GET`.
-pub const ECHO: u16 = 7;
+pub(super) const ECHO: u16 = 7;
 
 #[derive(Clone, Default)]
-pub struct Echo {
+pub(super) struct Echo {
     reached: Arc<Mutex<BTreeSet<String>>>,
 }
 
 impl Echo {
-    pub fn listen(&self, runtime: &Runtime, machine: &Namespace, ip: &str, port: u16) {
+    pub(super) fn listen(&self, runtime: &Runtime, machine: &Namespace, ip: &str, port: u16) {
         let tcp = machine.enter(|| runtime.block_on(TcpListener::bind((ip, port))));
         let udp = machine.enter(|| runtime.block_on(UdpSocket::bind((ip, port))));
         runtime.spawn(self.clone().serve_tcp(tcp.unwrap(), ip.to_owned()));
@@ -26,7 +26,7 @@ impl Echo {
     }
 
     /// The addresses that got a connection or a datagram since the last call.
-    pub fn take_reached(&self) -> Vec<String> {
+    pub(super) fn take_reached(&self) -> Vec<String> {
         Vec::from_iter(std::mem::take(&mut *self.reached.lock().unwrap()))
     }
 

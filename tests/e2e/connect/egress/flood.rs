@@ -15,7 +15,7 @@ const SETTINGS_FRAME: &[u8] = &[0, 0, 0, 4, 0, 0, 0, 0, 0];
 const UNKNOWN_FRAME: &[u8] = &[0, 0, 0, 99, 0, 0, 0, 0, 0];
 
 /// Starts a server for one connection of HTTP/1.1, and one for HTTP/2. Returns their URLs.
-pub fn start(world: &World) -> [String; 2] {
+pub(super) fn start(world: &World) -> [String; 2] {
     let runtime = &world.runtime;
     let [(http1, plain_url), (http2, tls_url)] = ["http", "https"].map(|scheme| {
         let bind = || runtime.block_on(TcpListener::bind((PUBLIC, 0)));

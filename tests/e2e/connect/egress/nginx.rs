@@ -9,7 +9,7 @@ use crate::support::programs::Background;
 use crate::support::{wait_for, wait_until};
 
 /// The start of a URL for each port, and the protocol of that port.
-pub const ORIGINS: [(&str, &str); 3] = [
+pub(super) const ORIGINS: [(&str, &str); 3] = [
     ("http://api.example.com", "HTTP/1.1"),
     ("https://api.example.com:8443", "HTTP/1.1"),
     ("https://api.example.com", "HTTP/2.0"),
@@ -18,21 +18,21 @@ pub const ORIGINS: [(&str, &str); 3] = [
 /// The first labels of further names in `example.com`, whose certificates the system does not accept.
 const OTHER_SITES: [&str; 4] = ["service", "cluster", "expired", "self-signed"];
 
-pub struct Nginx {
+pub(super) struct Nginx {
     _process: Background,
     folder: tempfile::TempDir,
 }
 
 /// A line of the access log.
 #[derive(Debug)]
-pub struct Request {
+pub(super) struct Request {
     pub protocol: String,
     pub connection: u32,
     pub status: u16,
 }
 
 impl Nginx {
-    pub fn start(machine: &Namespace) -> Nginx {
+    pub(super) fn start(machine: &Namespace) -> Nginx {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path();
         create_certificates(path);
@@ -51,13 +51,13 @@ impl Nginx {
     }
 
     /// A file of the server, such as `system-ca.pem` or `files/NAME`.
-    pub fn file(&self, name: &str) -> PathBuf {
+    pub(super) fn file(&self, name: &str) -> PathBuf {
         self.folder.path().join(name)
     }
 
     /// Waits until the log has at least `count` requests for this path, and returns all of them.
     #[track_caller]
-    pub fn requests(&self, path: &str, count: usize) -> Vec<Request> {
+    pub(super) fn requests(&self, path: &str, count: usize) -> Vec<Request> {
         wait_for("nginx logs the requests", || {
             let log = std::fs::read_to_string(self.file("access.log")).ok()?;
             let requests: Vec<_> = log.lines().filter_map(|line| parse(line, path)).collect();

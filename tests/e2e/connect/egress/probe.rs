@@ -6,7 +6,7 @@ use super::world::World;
 use crate::support::namespace::Namespace;
 use crate::support::{Node, TIMEOUT, wait_for, wait_until};
 
-pub struct Probe<'a> {
+pub(super) struct Probe<'a> {
     hub: &'a Namespace,
     manager: &'a Node,
     pub name: String,
@@ -14,17 +14,17 @@ pub struct Probe<'a> {
 }
 
 /// A command that is running.
-pub struct Pending(io::Result<TcpStream>);
+pub(super) struct Pending(io::Result<TcpStream>);
 
 /// One way to reach an echo server.
-pub struct Attempt {
+pub(super) struct Attempt {
     pub command: String,
     pub if_allowed: &'static str,
     pub if_denied: &'static str,
 }
 
 /// Returns a command for HTTP, for TCP, and for connected and unconnected UDP.
-pub fn attempts(host: &str, port: u16) -> [Attempt; 4] {
+pub(super) fn attempts(host: &str, port: u16) -> [Attempt; 4] {
     let get = format!("get http://{}/", authority(host, port));
     [
         (get, "200 hello", "HttpRequestDenied"),
@@ -39,7 +39,7 @@ pub fn attempts(host: &str, port: u16) -> [Attempt; 4] {
     })
 }
 
-pub fn authority(host: &str, port: u16) -> String {
+pub(super) fn authority(host: &str, port: u16) -> String {
     if host.contains(':') {
         format!("[{host}]:{port}")
     } else {
@@ -48,7 +48,7 @@ pub fn authority(host: &str, port: u16) -> String {
 }
 
 impl<'a> Probe<'a> {
-    pub fn new(world: &'a World, name: &str, port: u16) -> Probe<'a> {
+    pub(super) fn new(world: &'a World, name: &str, port: u16) -> Probe<'a> {
         let name = name.to_owned();
         Probe {
             hub: &world.machines.hub,
@@ -58,12 +58,12 @@ impl<'a> Probe<'a> {
         }
     }
 
-    pub fn started(self) -> Probe<'a> {
+    pub(super) fn started(self) -> Probe<'a> {
         self.wait_for("", "unknown command");
         self
     }
 
-    pub fn begin(&self, command: &str) -> Pending {
+    pub(super) fn begin(&self, command: &str) -> Pending {
         let address = (self.manager.ip, self.port);
         let request = format!(
             "GET /{} HTTP/1.0\r\nhost: probe\r\n\r\n",
@@ -78,17 +78,17 @@ impl<'a> Probe<'a> {
         }))
     }
 
-    pub fn ask(&self, command: &str) -> String {
+    pub(super) fn ask(&self, command: &str) -> String {
         self.begin(command).result()
     }
 
     #[track_caller]
-    pub fn check(&self, command: &str, expected: &str) {
+    pub(super) fn check(&self, command: &str, expected: &str) {
         assert_eq!(self.ask(command), expected, "{}: {command}", self.name);
     }
 
     #[track_caller]
-    pub fn check_contains(&self, command: &str, expected: &str) {
+    pub(super) fn check_contains(&self, command: &str, expected: &str) {
         let result = self.ask(command);
         assert!(
             result.contains(expected),
@@ -98,20 +98,20 @@ impl<'a> Probe<'a> {
     }
 
     #[track_caller]
-    pub fn wait_for(&self, command: &str, expected: &str) {
+    pub(super) fn wait_for(&self, command: &str, expected: &str) {
         let what = format!("{}: '{command}' gives '{expected}'", self.name);
         wait_until(&what, || self.ask(command) == expected);
     }
 
     #[track_caller]
-    pub fn check_allowed(&self, host: &str, port: u16) {
+    pub(super) fn check_allowed(&self, host: &str, port: u16) {
         for attempt in attempts(host, port) {
             self.check(&attempt.command, attempt.if_allowed);
         }
     }
 
     #[track_caller]
-    pub fn check_denied(&self, host: &str, port: u16) {
+    pub(super) fn check_denied(&self, host: &str, port: u16) {
         for attempt in attempts(host, port) {
             self.check(&attempt.command, attempt.if_denied);
         }
@@ -119,7 +119,7 @@ impl<'a> Probe<'a> {
 
     /// Waits until the log contains this text, and returns the log.
     #[track_caller]
-    pub fn log_with(&self, text: &str) -> String {
+    pub(super) fn log_with(&self, text: &str) -> String {
         let command = format!("service logs --raw {}", self.name);
         wait_for(&format!("{} logs '{text}'", self.name), || {
             let output = self.manager.cli(&command);
@@ -129,7 +129,7 @@ impl<'a> Probe<'a> {
     }
 
     /// Returns these counters of `stats`.
-    pub fn stats<const N: usize>(&self, names: [&str; N]) -> [u64; N] {
+    pub(super) fn stats<const N: usize>(&self, names: [&str; N]) -> [u64; N] {
         let rows = self
             .manager
             .rows(&format!("stats --no-stream {}", self.name));
@@ -138,7 +138,7 @@ impl<'a> Probe<'a> {
 
     /// Changes the service, and waits until its new task answers.
     #[track_caller]
-    pub fn update(&self, flags: &str) {
+    pub(super) fn update(&self, flags: &str) {
         let command = format!("service update --update-monitor 1ms {flags} {}", self.name);
         self.manager.ok(&command);
         self.wait_for("", "unknown command");
@@ -146,7 +146,7 @@ impl<'a> Probe<'a> {
 }
 
 impl Pending {
-    pub fn result(self) -> String {
+    pub(super) fn result(self) -> String {
         let mut response = String::new();
         let read = self
             .0

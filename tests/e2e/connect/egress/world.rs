@@ -13,16 +13,16 @@ use crate::support::namespace::Namespace;
 use crate::support::programs::{installed, output};
 use crate::support::{Cluster, Node, guest, quote};
 
-pub const PUBLIC: &str = "203.0.113.10";
-pub const PUBLIC_V6: &str = "2001:db8::10";
+pub(super) const PUBLIC: &str = "203.0.113.10";
+pub(super) const PUBLIC_V6: &str = "2001:db8::10";
 /// A port of [`PUBLIC`] whose server neither reads nor writes.
-pub const STALLED: u16 = 9;
+pub(super) const STALLED: u16 = 9;
 /// The limit of open files of the first node.
-pub const DESCRIPTORS: usize = 2048;
+pub(super) const DESCRIPTORS: usize = 2048;
 
 const ROUTER: &str = "10.77.0.100";
 
-pub struct World {
+pub(super) struct World {
     pub cluster: Cluster,
     pub nginx: Nginx,
     pub dns: Dns,
@@ -35,7 +35,7 @@ pub struct World {
 
 impl World {
     /// Returns `None` if the test is skipped.
-    pub fn new(nodes: usize) -> Option<World> {
+    pub(super) fn new(nodes: usize) -> Option<World> {
         if !installed(&["nginx", "prlimit"]) {
             return None;
         }
@@ -66,23 +66,23 @@ impl World {
         Some(world)
     }
 
-    pub fn manager(&self) -> &Node {
+    pub(super) fn manager(&self) -> &Node {
         &self.cluster.nodes[0]
     }
 
     /// Starts an echo server at a new address outside the cluster.
-    pub fn add_server(&self, ip: &str) {
+    pub(super) fn add_server(&self, ip: &str) {
         self.machines.hub.ip(&format!("addr add {ip} dev lo nodad"));
         self.listen(&self.machines.hub, ip, ECHO);
     }
 
     /// Starts an echo server at an address that a machine already has.
-    pub fn listen(&self, machine: &Namespace, ip: &str, port: u16) {
+    pub(super) fn listen(&self, machine: &Namespace, ip: &str, port: u16) {
         self.echo.listen(&self.runtime, machine, ip, port);
     }
 
     /// Creates a service for each version of WASI, with that version at the end of its name.
-    pub fn probes(&self, name: &str, flags: &str) -> [Probe<'_>; 2] {
+    pub(super) fn probes(&self, name: &str, flags: &str) -> [Probe<'_>; 2] {
         [2, 3]
             .map(|version| self.create(name, version, flags))
             .map(Probe::started)
@@ -99,7 +99,7 @@ impl World {
     }
 
     /// Counts the descriptors that the first node has for connections to this address and optional port.
-    pub fn sockets_to(&self, address: &str) -> usize {
+    pub(super) fn sockets_to(&self, address: &str) -> usize {
         let machine = self.machines.machine(1).name();
         let sockets = output(&format!("ip netns exec {machine} ss -Hanptu dst {address}"));
         sockets.matches("fd=").count()

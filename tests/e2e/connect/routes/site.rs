@@ -7,19 +7,19 @@ use crate::support::namespace::in_namespace;
 use crate::support::programs::{in_target, installed, output, skip};
 use crate::support::{Cluster, Node, TIMEOUT, guest, quote, wait_until, words};
 
-pub const HTTP_PORT: u16 = 7080;
-pub const HTTPS_PORT: u16 = 7443;
+pub(crate) const HTTP_PORT: u16 = 7080;
+pub(crate) const HTTPS_PORT: u16 = 7443;
 /// The options of curl that choose the version of HTTP.
-pub const VERSIONS: [&str; 2] = ["--http1.1", "--http2"];
+pub(crate) const VERSIONS: [&str; 2] = ["--http1.1", "--http2"];
 /// Places a service so that its tasks are local for the first node, and remote for the second.
-pub const ON_NODE1: &str = "--constraint node.hostname==node1";
+pub(crate) const ON_NODE1: &str = "--constraint node.hostname==node1";
 
-pub struct Site {
+pub(crate) struct Site {
     pub cluster: Cluster,
 }
 
 /// Sends all requests to one port of one node, whatever their URL is.
-pub struct Visitor<'a> {
+pub(crate) struct Visitor<'a> {
     site: &'a Site,
     node: &'a Node,
     port: u16,
@@ -27,11 +27,11 @@ pub struct Visitor<'a> {
 
 impl Site {
     /// Starts nodes whose ports need no privileges. Returns `None` if the test is skipped.
-    pub fn start(nodes: usize) -> Option<Site> {
+    pub(crate) fn start(nodes: usize) -> Option<Site> {
         Site::start_with(|| Cluster::with_workers(nodes - 1))
     }
 
-    pub fn start_with(cluster: impl FnOnce() -> Cluster) -> Option<Site> {
+    pub(crate) fn start_with(cluster: impl FnOnce() -> Cluster) -> Option<Site> {
         if !installed(&["curl", "h2load"]) {
             return None;
         }
@@ -47,24 +47,24 @@ impl Site {
         Some(site)
     }
 
-    pub fn of(cluster: Cluster) -> Site {
+    pub(crate) fn of(cluster: Cluster) -> Site {
         let site = Site { cluster };
         std::fs::write(site.file("ca.pem"), site.ok("cert ca")).unwrap();
         site
     }
 
-    pub fn file(&self, name: &str) -> PathBuf {
+    pub(crate) fn file(&self, name: &str) -> PathBuf {
         self.cluster.folder().join(name)
     }
 
-    pub fn log(&self, index: usize) -> String {
+    pub(crate) fn log(&self, index: usize) -> String {
         let path = self.cluster.nodes[index].data_dir.join("minicloud.log");
         std::fs::read_to_string(path).unwrap()
     }
 
     /// Runs a command on the manager, and returns both of its outputs.
     #[track_caller]
-    pub fn ok(&self, command: &str) -> String {
+    pub(crate) fn ok(&self, command: &str) -> String {
         let output = self.cluster.nodes[0].cli(command);
         assert!(output.status.success(), "{command}: {output:?}");
         String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
@@ -72,7 +72,7 @@ impl Site {
 
     /// Creates a service whose tasks have host names such as `web-1`.
     #[track_caller]
-    pub fn create(&self, name: &str, component: &str, flags: &str) -> String {
+    pub(crate) fn create(&self, name: &str, component: &str, flags: &str) -> String {
         let hostname = "{{.Service.Name}}-{{.Task.Slot}}";
         let image = quote(guest(component));
         self.ok(&format!(
@@ -80,7 +80,7 @@ impl Site {
         ))
     }
 
-    pub fn visitor(&self, index: usize, port: u16) -> Visitor<'_> {
+    pub(crate) fn visitor(&self, index: usize, port: u16) -> Visitor<'_> {
         Visitor {
             site: self,
             node: &self.cluster.nodes[index],
@@ -90,7 +90,7 @@ impl Site {
 
     /// Returns a visitor for each node, as soon as all nodes serve these URLs.
     #[track_caller]
-    pub fn serving(&self, urls: &[&str]) -> Vec<Visitor<'_>> {
+    pub(crate) fn serving(&self, urls: &[&str]) -> Vec<Visitor<'_>> {
         let mut visitors = Vec::new();
         for index in 0..self.cluster.nodes.len() {
             let visitor = self.visitor(index, HTTPS_PORT);
@@ -105,7 +105,7 @@ impl Site {
 
 impl Visitor<'_> {
     /// Prepares curl. It verifies certificates, and its default scheme is `https`.
-    pub fn curl(&self, arguments: &str) -> Command {
+    pub(crate) fn curl(&self, arguments: &str) -> Command {
         let mut curl = match &self.node.namespace {
             Some(namespace) => in_namespace(namespace, "curl"),
             None => Command::new("curl"),
@@ -122,33 +122,33 @@ impl Visitor<'_> {
     }
 
     /// Returns what curl prints, including errors.
-    pub fn get(&self, arguments: &str) -> String {
+    pub(crate) fn get(&self, arguments: &str) -> String {
         let output = self.curl(arguments).output().unwrap();
         String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
     }
 
     /// Returns a variable of `curl --write-out`.
-    pub fn variable(&self, name: &str, arguments: &str) -> String {
+    pub(crate) fn variable(&self, name: &str, arguments: &str) -> String {
         self.get(&format!("-o /dev/null -w %{{{name}}} {arguments}"))
     }
 
-    pub fn status(&self, arguments: &str) -> String {
+    pub(crate) fn status(&self, arguments: &str) -> String {
         self.variable("http_code", arguments)
     }
 
     #[track_caller]
-    pub fn wait_for(&self, url: &str, status: &str) {
+    pub(crate) fn wait_for(&self, url: &str, status: &str) {
         let what = format!("{url} gives {status} at {}:{}", self.node.ip, self.port);
         wait_until(&what, || self.status(url) == status);
     }
 
-    pub fn can_connect(&self) -> bool {
+    pub(crate) fn can_connect(&self) -> bool {
         TcpStream::connect((self.node.ip, self.port)).is_ok()
     }
 
     /// Sends requests over two connections of HTTP/2. The test fails unless all of them succeed.
     #[track_caller]
-    pub fn h2load(&self, count: usize, arguments: &str) {
+    pub(crate) fn h2load(&self, count: usize, arguments: &str) {
         let report = output(&format!(
             "h2load -n {count} -c 2 -m 8 -N {} --connect-to {}:{} {arguments}",
             TIMEOUT.as_secs(),
@@ -163,7 +163,7 @@ impl Visitor<'_> {
 
     /// Runs a program in `routes/clients`. The test fails if one of its assertions does.
     #[track_caller]
-    pub fn python(&self, program: &str) {
+    pub(crate) fn python(&self, program: &str) {
         let output = Command::new(python())
             .arg("-B")
             .arg(in_project("tests/e2e/connect/routes/clients").join(program))
@@ -178,7 +178,7 @@ impl Visitor<'_> {
 }
 
 #[track_caller]
-pub fn assert_contains(text: &str, part: &str) {
+pub(crate) fn assert_contains(text: &str, part: &str) {
     assert!(text.contains(part), "'{part}' is missing in: {text}");
 }
 

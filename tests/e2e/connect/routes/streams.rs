@@ -6,7 +6,7 @@ use crate::support::quote;
 const LONG_BODY_BYTES: usize = 8 << 20;
 
 /// Creates the services that the Python programs expect.
-pub fn deploy(site: &Site) -> Vec<Visitor<'_>> {
+pub(super) fn deploy(site: &Site) -> Vec<Visitor<'_>> {
     let routes = "--route socket.localhost,port=8000 --route socket.localhost/test.Echo,port=9000 \
         --route socket.localhost/h2c,port=9000,protocol=h2c";
     site.create("socket", "test_server", &format!("{ON_NODE1} {routes}"));

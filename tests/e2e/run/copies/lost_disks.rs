@@ -25,7 +25,7 @@ fn commit(manager: &Node, command: &str) {
     });
 }
 
-pub fn empty_volumes(node: &Node) {
+pub(crate) fn empty_volumes(node: &Node) {
     for path in volume_files(node) {
         // The node can create a file meanwhile.
         fs::remove_dir_all(path).ok();
@@ -33,7 +33,7 @@ pub fn empty_volumes(node: &Node) {
 }
 
 /// Copies a folder of the node like the snapshot of a virtual machine.
-pub fn take_image(node: &Node, folder: &Path, image: &Path) {
+pub(crate) fn take_image(node: &Node, folder: &Path, image: &Path) {
     let signal = |signal| rustix::process::kill_process(node.pid().unwrap(), signal).unwrap();
     signal(rustix::process::Signal::STOP);
     let copied = Command::new("cp").arg("-a").args([folder, image]).status();
@@ -42,7 +42,7 @@ pub fn take_image(node: &Node, folder: &Path, image: &Path) {
 }
 
 /// Its node must not run.
-pub fn put_back(folder: &Path, image: &Path) {
+pub(crate) fn put_back(folder: &Path, image: &Path) {
     fs::remove_dir_all(folder).unwrap();
     fs::rename(image, folder).unwrap();
 }

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::User;
 use crate::run::corrupt_registry::digest;
 
-pub struct StandIn {
+pub(super) struct StandIn {
     pub address: SocketAddr,
     state: Arc<State>,
 }
@@ -30,7 +30,7 @@ type Rule = Box<dyn FnMut(&Request) -> Option<Answer> + Send>;
 type Reader = fn(&mut dyn Read, &mut [u8]) -> std::io::Result<()>;
 
 #[derive(Clone, Debug)]
-pub struct Request {
+pub(super) struct Request {
     /// The method and the target.
     pub line: String,
     headers: BTreeMap<String, String>,
@@ -38,7 +38,7 @@ pub struct Request {
     pub at: Instant,
 }
 
-pub struct Answer {
+pub(super) struct Answer {
     status: u16,
     headers: String,
     body: Vec<u8>,
@@ -47,7 +47,7 @@ pub struct Answer {
 }
 
 impl StandIn {
-    pub fn start(user: &User) -> StandIn {
+    pub(super) fn start(user: &User) -> StandIn {
         let listener = TcpListener::bind((user.node().ip, 0)).unwrap();
         let address = listener.local_addr().unwrap();
         let state = Arc::<State>::default();
@@ -62,41 +62,41 @@ impl StandIn {
         StandIn { address, state }
     }
 
-    pub fn image(&self, tag: &str) -> String {
+    pub(super) fn image(&self, tag: &str) -> String {
         format!("{}/app:{tag}", self.address)
     }
 
     /// Replaces the rule, and forgets the requests so far.
-    pub fn rule(&self, rule: impl FnMut(&Request) -> Option<Answer> + Send + 'static) {
+    pub(super) fn rule(&self, rule: impl FnMut(&Request) -> Option<Answer> + Send + 'static) {
         *self.state.rule.lock().unwrap() = Some(Box::new(rule));
         self.state.requests.lock().unwrap().clear();
     }
 
-    pub fn read_bodies_with(&self, reader: Reader) {
+    pub(super) fn read_bodies_with(&self, reader: Reader) {
         *self.state.reader.lock().unwrap() = Some(reader);
     }
 
     /// Returns the requests whose line starts with `start`.
-    pub fn requests(&self, start: &str) -> Vec<Request> {
+    pub(super) fn requests(&self, start: &str) -> Vec<Request> {
         let mut requests = self.state.requests.lock().unwrap().clone();
         requests.retain(|request| request.line.starts_with(start));
         requests
     }
 
     /// Stores content, and returns its descriptor.
-    pub fn add(&self, media_type: &str, content: &[u8]) -> Value {
+    pub(super) fn add(&self, media_type: &str, content: &[u8]) -> Value {
         self.state.store(&digest(content), content);
         json!({"mediaType": media_type, "digest": digest(content), "size": content.len()})
     }
 
     /// Stores a manifest or an index, and returns its descriptor.
-    pub fn tag(&self, tag: &str, document: &Value) -> Value {
+    pub(super) fn tag(&self, tag: &str, document: &Value) -> Value {
         let content = document.to_string();
         self.state.store(tag, content.as_bytes());
         self.add(document["mediaType"].as_str().unwrap(), content.as_bytes())
     }
 
-    pub fn add_image(&self, tag: &str, layers: &[Value]) -> Value {
+    pub(super) fn add_image(&self, tag: &str, layers: &[Value]) -> Value {
         let manifest = json!({
             "schemaVersion": 2,
             "mediaType": "application/vnd.oci.image.manifest.v1+json",
@@ -106,11 +106,11 @@ impl StandIn {
         self.tag(tag, &manifest)
     }
 
-    pub fn add_component(&self, tag: &str, component: &[u8]) -> Value {
+    pub(super) fn add_component(&self, tag: &str, component: &[u8]) -> Value {
         self.add_image(tag, &[self.add("application/wasm", component)])
     }
 
-    pub fn json(&self, tag_or_digest: &str) -> Value {
+    pub(super) fn json(&self, tag_or_digest: &str) -> Value {
         serde_json::from_slice(&self.state.content.lock().unwrap()[tag_or_digest]).unwrap()
     }
 }
@@ -198,13 +198,13 @@ impl State {
 
 impl Request {
     /// Returns an empty string if the header is missing.
-    pub fn header(&self, name: &str) -> &str {
+    pub(super) fn header(&self, name: &str) -> &str {
         self.headers.get(name).map_or("", String::as_str)
     }
 }
 
 impl Answer {
-    pub fn new(status: u16) -> Answer {
+    pub(super) fn new(status: u16) -> Answer {
         Answer {
             status,
             headers: String::new(),
@@ -213,12 +213,12 @@ impl Answer {
         }
     }
 
-    pub fn header(mut self, name: &str, value: &str) -> Answer {
+    pub(super) fn header(mut self, name: &str, value: &str) -> Answer {
         self.headers.push_str(&format!("{name}: {value}\r\n"));
         self
     }
 
-    pub fn body(self, body: impl AsRef<[u8]>) -> Answer {
+    pub(super) fn body(self, body: impl AsRef<[u8]>) -> Answer {
         let body = body.as_ref().to_vec();
         Answer {
             sent_bytes: body.len(),
@@ -227,7 +227,7 @@ impl Answer {
         }
     }
 
-    pub fn cut_after(self, sent_bytes: usize) -> Answer {
+    pub(super) fn cut_after(self, sent_bytes: usize) -> Answer {
         Answer { sent_bytes, ..self }
     }
 }

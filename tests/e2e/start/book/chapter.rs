@@ -2,7 +2,7 @@
 
 /// A command as the reader types it.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Step {
+pub(super) struct Step {
     /// Line number in the chapter, starting at 1.
     pub line: usize,
     pub command: String,
@@ -13,7 +13,7 @@ pub struct Step {
 
 /// How the output of a block's commands is compared with the book.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Matching {
+pub(super) struct Matching {
     /// Repeat the command until its output matches, for output that takes a moment to appear.
     pub eventually: bool,
     /// Accept the lines in any order, for output of several tasks.
@@ -21,7 +21,7 @@ pub struct Matching {
 }
 
 /// The line of the expected output at which the reader presses Ctrl-C.
-pub const INTERRUPT: &str = "^C";
+pub(super) const INTERRUPT: &str = "^C";
 /// The comments that can stand before a block, and their meaning.
 const MARKS: &[(&str, Matching)] = &[
     (
@@ -58,13 +58,13 @@ const OTHER_TAGS: &[&str] = &[
 
 impl Step {
     /// Whether the command must fail, because the book shows an error.
-    pub fn must_fail(&self) -> bool {
+    pub(super) fn must_fail(&self) -> bool {
         self.expected
             .iter()
             .any(|line| line.starts_with("error: ") || line.starts_with("curl: ("))
     }
 
-    pub fn is_interrupted(&self) -> bool {
+    pub(super) fn is_interrupted(&self) -> bool {
         self.expected.iter().any(|line| line == INTERRUPT)
     }
 }
@@ -73,7 +73,7 @@ impl Step {
 ///
 /// A block that names a file (```` ```yaml file=compose.yml ````) becomes a command that writes the
 /// file. An error starts with the line number.
-pub fn steps(text: &str) -> Result<Vec<Step>, String> {
+pub(super) fn steps(text: &str) -> Result<Vec<Step>, String> {
     let mut steps = Vec::new();
     let mut lines = (1..).zip(text.lines()).peekable();
     let mut matching = Matching::default();
@@ -174,7 +174,7 @@ fn commands(block: &[(usize, &str)], matching: Matching) -> Result<Vec<Step>, St
 }
 
 /// Returns the links to other files and to headings, with their line numbers. Ignores blocks.
-pub fn links(text: &str) -> Vec<(usize, String)> {
+pub(super) fn links(text: &str) -> Vec<(usize, String)> {
     let mut links = Vec::new();
     for (number, line) in lines_outside_blocks(text) {
         for rest in line.split("](").skip(1) {
@@ -190,7 +190,7 @@ pub fn links(text: &str) -> Vec<(usize, String)> {
 }
 
 /// Returns the arguments of every `minicloud ...` in the text, with line numbers. Ignores blocks.
-pub fn commands_in_text(text: &str) -> Vec<(usize, Vec<String>)> {
+pub(super) fn commands_in_text(text: &str) -> Vec<(usize, Vec<String>)> {
     let mut commands = Vec::new();
     for (number, line) in lines_outside_blocks(text) {
         // Every second part is between two backticks.
@@ -205,7 +205,7 @@ pub fn commands_in_text(text: &str) -> Vec<(usize, Vec<String>)> {
 }
 
 /// Returns the anchors of the headings, in the format of GitHub.
-pub fn anchors(text: &str) -> Vec<String> {
+pub(super) fn anchors(text: &str) -> Vec<String> {
     let mut anchors = Vec::new();
     for (_, line) in lines_outside_blocks(text) {
         if !line.starts_with('#') {

@@ -10,7 +10,7 @@ const ID_CHARS: usize = 12;
 /// token.
 const LONG_CHARS: usize = 20;
 
-pub fn matches(expected: &[String], actual: &[String], in_any_order: bool) -> bool {
+pub(super) fn matches(expected: &[String], actual: &[String], in_any_order: bool) -> bool {
     let expected = normalized(expected);
     let actual = normalized(actual);
 

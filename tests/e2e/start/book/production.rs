@@ -15,7 +15,7 @@ use crate::support::programs::{Background, finish, in_target, installed, miniclo
 use crate::support::servers::Servers;
 use crate::support::{quote, wait_until};
 
-pub const PAGE: &str = "docs/start/production.md";
+pub(super) const PAGE: &str = "docs/start/production.md";
 const LAPTOP: &str = "10.77.0.100";
 
 #[test]

@@ -43,7 +43,7 @@ cd
 set +e
 ";
 
-pub struct Sandbox {
+pub(super) struct Sandbox {
     shell: Child,
     input: ChildStdin,
     lines: Receiver<String>,
@@ -54,14 +54,14 @@ pub struct Sandbox {
 
 /// The output and the exit code of a command. The code is `None` if the command has not ended.
 #[derive(Debug)]
-pub struct CommandResult {
+pub(super) struct CommandResult {
     pub lines: Vec<String>,
     pub code: Option<i32>,
 }
 
 impl Sandbox {
     /// Creates a sandbox. If this machine does not support it, reports why and returns `None`.
-    pub fn new(sources: &Path) -> Option<Sandbox> {
+    pub(super) fn new(sources: &Path) -> Option<Sandbox> {
         if !installed(PROGRAMS) {
             return None;
         }
@@ -125,11 +125,11 @@ impl Sandbox {
             .and_then(|()| self.input.flush());
     }
 
-    pub fn is_stuck(&self) -> bool {
+    pub(super) fn is_stuck(&self) -> bool {
         self.stuck
     }
 
-    pub fn run(&mut self, step: &Step) -> CommandResult {
+    pub(super) fn run(&mut self, step: &Step) -> CommandResult {
         let result = if step.is_interrupted() {
             self.run_and_interrupt(step)
         } else {
@@ -197,7 +197,7 @@ impl Sandbox {
     }
 
     /// Returns the panic messages in the logs of all nodes in this sandbox.
-    pub fn panics(&mut self) -> String {
+    pub(super) fn panics(&mut self) -> String {
         let command = "grep -rh --include=minicloud.log 'panicked at' ~ /var/lib || true";
         let result = self.run(&Step {
             line: 0,

@@ -21,7 +21,7 @@ fn publish(release: &Path, script: &str) {
     super::publish(release, std::env::consts::ARCH, &binary);
 }
 
-pub fn serve(folder: &Path) -> (Background, String) {
+pub(super) fn serve(folder: &Path) -> (Background, String) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
     drop(listener);

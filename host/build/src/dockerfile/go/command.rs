@@ -38,7 +38,7 @@ const PASSED_VARIABLES: [&str; 7] = [
     "GOSUMDB",
 ];
 
-pub enum Command {
+pub(super) enum Command {
     Nothing,
     Check(&'static str),
     /// `go env -w`, which has no effect but these obstacles.
@@ -51,7 +51,7 @@ pub enum Command {
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub enum Verb {
+pub(crate) enum Verb {
     #[default]
     Build,
     Test,
@@ -59,7 +59,7 @@ pub enum Verb {
 }
 
 #[derive(Clone, Default)]
-pub struct Build {
+pub(crate) struct Build {
     pub verb: Verb,
     pub folder: String,
     /// An absolute path. That of a folder can end with a slash.
@@ -75,7 +75,7 @@ pub struct Build {
 }
 
 /// Returns the variables of a step that choose the experiments, the source of the modules, and how those are checked.
-pub fn variables_of(program: &Program) -> BTreeMap<String, String> {
+pub(crate) fn variables_of(program: &Program) -> BTreeMap<String, String> {
     let mut variables = program.env.clone();
     variables.retain(|name, _| PASSED_VARIABLES.contains(&name.as_str()));
     variables
@@ -83,7 +83,7 @@ pub fn variables_of(program: &Program) -> BTreeMap<String, String> {
 
 impl Command {
     /// Returns `None` for a command that is not supported.
-    pub fn parse(program: &Program) -> Option<Command> {
+    pub(super) fn parse(program: &Program) -> Option<Command> {
         let words = Vec::from_iter(program.args.iter().skip(1).map(String::as_str));
         let variable = |name: &str| program.env.get(name).filter(|it| !it.is_empty());
         let root = variable("GOPATH").and_then(|it| it.split(':').next());
@@ -128,11 +128,11 @@ impl Command {
 }
 
 impl Build {
-    pub fn is_test(&self) -> bool {
+    pub(crate) fn is_test(&self) -> bool {
         self.verb == Verb::Test
     }
 
-    pub fn has_pattern(&self) -> bool {
+    pub(crate) fn has_pattern(&self) -> bool {
         self.packages.iter().any(|it| it.ends_with("..."))
     }
 

@@ -7,9 +7,9 @@ use regex::Regex;
 use super::command::Build;
 use crate::programs::tree::{Entry, Tree};
 
-pub const MANIFEST: &str = "go.mod";
+pub(crate) const MANIFEST: &str = "go.mod";
 /// The oldest release that the adapter fits.
-pub const OLDEST: &str = "1.26";
+pub(crate) const OLDEST: &str = "1.26";
 /// A project in `GOPATH` was written for a release up to this one.
 const BEFORE_MODULES: &str = "1.15";
 
@@ -20,7 +20,7 @@ static NO_PROGRAM: LazyLock<Regex> =
 static MODULE: LazyLock<Regex> = LazyLock::new(|| pattern(r#"(?m)^\s*module\s+"?([^\s"]+)"#));
 
 #[derive(Clone)]
-pub struct Target {
+pub(crate) struct Target {
     /// The name that Go gives its file.
     pub name: String,
     /// One package, or its files.
@@ -29,12 +29,12 @@ pub struct Target {
 
 impl Target {
     /// Whether it is a tool that `go install` gets by its version.
-    pub fn is_download(&self) -> bool {
+    pub(crate) fn is_download(&self) -> bool {
         self.package[0].contains('@')
     }
 }
 
-pub fn targets(tree: &Tree, build: &Build) -> Result<Vec<Target>, String> {
+pub(crate) fn targets(tree: &Tree, build: &Build) -> Result<Vec<Target>, String> {
     let (folder, operands) = (&build.folder, &build.packages);
     if let Some(stem) = path::file_name(&operands[0]).strip_suffix(".go") {
         let (name, package) = (stem.to_owned(), operands.clone());
@@ -70,7 +70,7 @@ pub fn targets(tree: &Tree, build: &Build) -> Result<Vec<Target>, String> {
 }
 
 /// Returns the folders with a package `main`, relative to `root`, as the pattern `./...` finds them.
-pub fn programs_below(tree: &Tree, root: &str) -> Vec<String> {
+pub(crate) fn programs_below(tree: &Tree, root: &str) -> Vec<String> {
     let is_left_out = |name: &str| {
         name.starts_with(['.', '_']) || ["node_modules", "testdata", "vendor"].contains(&name)
     };
@@ -97,7 +97,7 @@ pub fn programs_below(tree: &Tree, root: &str) -> Vec<String> {
 }
 
 /// The last part of the import path, unless that is a major version.
-pub fn program_name(tree: &Tree, folder: &str, package: &str) -> String {
+pub(crate) fn program_name(tree: &Tree, folder: &str, package: &str) -> String {
     let mut import_path = package.split('@').next().unwrap_or(package).to_owned();
     if package.starts_with('.') {
         import_path = path::resolve(folder, package);
@@ -118,7 +118,7 @@ pub fn program_name(tree: &Tree, folder: &str, package: &str) -> String {
 }
 
 /// Today's Go needs a module where older releases did not.
-pub fn ensure_module(tree: &mut Tree, folder: &str) {
+pub(crate) fn ensure_module(tree: &mut Tree, folder: &str) {
     let is_workspace = tree.get(&path::resolve(folder, "go.work")).is_some();
     if module_folder(tree, folder).is_none() && !is_workspace {
         // The version decides the meaning of loops and of the patterns of `net/http`.
@@ -132,7 +132,7 @@ pub fn ensure_module(tree: &mut Tree, folder: &str) {
     }
 }
 
-pub fn add_module(tree: &mut Tree, folder: &str, name: Option<String>, version: &str) {
+pub(crate) fn add_module(tree: &mut Tree, folder: &str, name: Option<String>, version: &str) {
     let in_go_path = path::below(folder, "/go/src").filter(|it| !it.is_empty());
     let name = name.unwrap_or_else(|| match in_go_path {
         Some(import_path) => import_path.to_owned(),

@@ -16,7 +16,7 @@ struct Setting<'a> {
     value: &'a str,
 }
 
-pub fn check(name: &str, check: &mut Check<'_>) {
+pub(super) fn check(name: &str, check: &mut Check<'_>) {
     let (program, args) = (check.program, check.args);
     let variables = |prefix: &'static str| {
         program.env.iter().filter_map(move |(at, value)| {

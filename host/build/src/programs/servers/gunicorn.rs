@@ -39,7 +39,7 @@ struct Setting {
 
 type Settings = BTreeMap<&'static str, Setting>;
 
-pub fn check(check: &mut Check<'_>) {
+pub(super) fn check(check: &mut Check<'_>) {
     let (program, args) = (check.program, check.args);
     let inherited = program.env.get(VARIABLE).map_or("", String::as_str);
     let Some(inherited) = shlex::split(inherited) else {

@@ -8,7 +8,7 @@ const TABLE: Table = Table::new("python", table_file!("python.keys"));
 
 /// What precedes the program in a command of `python`.
 #[derive(Default)]
-pub struct Command<'a> {
+pub(super) struct Command<'a> {
     /// Those without a value.
     flags: String,
     /// That of `-m`, with its arguments.
@@ -16,7 +16,7 @@ pub struct Command<'a> {
 }
 
 impl Command<'_> {
-    pub fn parse(words: &[String]) -> Command<'_> {
+    pub(super) fn parse(words: &[String]) -> Command<'_> {
         let mut command = Command::default();
         let mut rest = match words {
             [name, rest @ ..] if name.starts_with("python") => rest,
@@ -41,7 +41,7 @@ impl Command<'_> {
     }
 }
 
-pub fn check(command: &Command<'_>, check: &mut Check<'_>) {
+pub(super) fn check(command: &Command<'_>, check: &mut Check<'_>) {
     let program = check.program;
     for (name, value) in &program.env {
         let is_listed = name.starts_with("PYTHON") && TABLE.entries().any(|(key, _)| key == name);

@@ -18,7 +18,7 @@ struct Setting {
     origin: String,
 }
 
-pub fn check(check: &mut Check<'_>) {
+pub(super) fn check(check: &mut Check<'_>) {
     let (settings, is_complete) = read(check);
     for Setting {
         name,

@@ -8,7 +8,7 @@ use crate::{Findings, Options};
 /// The signal that a task receives when it stops.
 const STOP_SIGNAL: [&str; 3] = ["SIGTERM", "TERM", "15"];
 
-pub fn findings(source: &Source, stage: &Stage, options: &Options) -> Findings {
+pub(super) fn findings(source: &Source, stage: &Stage, options: &Options) -> Findings {
     let (mut findings, skip) = (Findings::default(), &options.skip);
     let start = options.start.clone().unwrap_or_default();
     let at = |line: &usize| format!("{}:{line}", source.name);

@@ -21,7 +21,7 @@ const YARN_VARIABLES: [(&str, &str); 4] = [
 ];
 
 /// `folders` are that of the step, and those above it in its stage.
-pub fn command(tool: &str, args: &[String], folders: &[&Path]) -> Command {
+pub(super) fn command(tool: &str, args: &[String], folders: &[&Path]) -> Command {
     let read = |name: &str| {
         let texts = folders.iter().map(|it| fs::read_to_string(it.join(name)));
         Vec::from_iter(texts.flatten())

@@ -24,7 +24,7 @@ struct Command {
 }
 
 /// `at` is the place of its `FROM`.
-pub fn describe(plan: &mut Plan, stage: &Stage, at: &str) {
+pub(super) fn describe(plan: &mut Plan, stage: &Stage, at: &str) {
     let site = match read(stage, &plan.options, &mut plan.findings) {
         Ok(site) => site,
         Err(error) => return plan.findings.obstacle(format!("{at}: {error:#}")),
@@ -37,7 +37,12 @@ pub fn describe(plan: &mut Plan, stage: &Stage, at: &str) {
 }
 
 /// The steps of the build may have changed the configuration, so this reads it again.
-pub fn image(stage: &Stage, work: &Work, plan: &mut Plan, job: &Job) -> anyhow::Result<Output> {
+pub(super) fn image(
+    stage: &Stage,
+    work: &Work,
+    plan: &mut Plan,
+    job: &Job,
+) -> anyhow::Result<Output> {
     let mut findings = Findings::default();
     let Site {
         root, mut rules, ..

@@ -24,7 +24,7 @@ use crate::{Job, programs};
 /// The file from which a step reads its input.
 const INPUT: &str = ".minicloud/input";
 
-pub struct Steps<'a> {
+pub(crate) struct Steps<'a> {
     python: Option<&'a Interpreter>,
     job: &'a Job,
     /// The files of the stages refer to what the steps leave here.
@@ -36,7 +36,7 @@ pub struct Steps<'a> {
 }
 
 impl<'a> Steps<'a> {
-    pub fn new(
+    pub(crate) fn new(
         python: Option<&'a Interpreter>,
         work: &Work,
         job: &'a Job,
@@ -56,7 +56,7 @@ impl<'a> Steps<'a> {
     }
 
     /// Where the files of a stage are while a tool of this machine works on them.
-    pub fn folder_of(&self, stage: usize) -> PathBuf {
+    pub(crate) fn folder_of(&self, stage: usize) -> PathBuf {
         self.folder.path().join(format!("stage-{stage}"))
     }
 

@@ -16,7 +16,7 @@ use crate::programs::tree::on_disk;
 use crate::providers::Tools;
 use crate::{Findings, Job, Options, componentize};
 
-pub const ADAPTER: Adapter = Adapter {
+pub(super) const ADAPTER: Adapter = Adapter {
     language: "Go",
     folder: "go",
     requirement: "Go 1.26 or 1.27",
@@ -37,7 +37,7 @@ struct Report {
     notes: Vec<String>,
 }
 
-pub fn tools(job: &Job) -> anyhow::Result<Tools> {
+pub(crate) fn tools(job: &Job) -> anyhow::Result<Tools> {
     let asked = command("go", &["env", "GOVERSION"], "/".as_ref(), "/".as_ref()).output();
     let version = match asked {
         Err(error) if error.kind() == ErrorKind::NotFound => {
@@ -62,7 +62,7 @@ pub fn tools(job: &Job) -> anyhow::Result<Tools> {
 }
 
 /// Prepares a command that runs Go in a folder of a stage, which is at `root`.
-pub fn command(
+pub(crate) fn command(
     program: impl AsRef<OsStr>,
     args: &[impl AsRef<OsStr>],
     folder: &Path,
@@ -79,7 +79,7 @@ pub fn command(
     command
 }
 
-pub fn compile(
+pub(super) fn compile(
     compilation: &Compilation,
     options: &Options,
     tools: &Tools,

@@ -12,7 +12,7 @@ use crate::{Job, Plan};
 
 /// Paths are those in the image.
 #[derive(Deserialize)]
-pub struct Bundled {
+pub(super) struct Bundled {
     main: String,
     scripts: BTreeMap<String, String>,
     modules: BTreeMap<String, String>,
@@ -35,7 +35,7 @@ struct Program {
 
 impl Bundled {
     /// Fails if the main program has a private file in its code. Returns the bundles of the other programs that do.
-    pub fn leave_out_private(&mut self, private: &Private) -> anyhow::Result<Vec<String>> {
+    pub(super) fn leave_out_private(&mut self, private: &Private) -> anyhow::Result<Vec<String>> {
         let mut left_out = Vec::new();
         for program in &self.programs {
             let checked =
@@ -61,7 +61,7 @@ impl Bundled {
     }
 
     /// Names what is in the image although its main program does not need it.
-    pub fn announce(&self, private: &Private, job: &Job) {
+    pub(super) fn announce(&self, private: &Private, job: &Job) {
         let modules = self.programs.iter().map(|program| &program.module);
         let others = modules.filter(|it| **it != self.main && !self.problems.contains_key(*it));
         let files = self.for_commands.iter().map(String::as_str);
@@ -82,7 +82,7 @@ impl Bundled {
     }
 
     /// Chooses the command of the image, and adds the findings about the one that the service runs.
-    pub fn process(self, plan: &mut Plan) -> anyhow::Result<Process> {
+    pub(super) fn process(self, plan: &mut Plan) -> anyhow::Result<Process> {
         let start = plan.options.start.clone().unwrap_or_default();
         for (target, source) in &start.mounts {
             if source.join(super::MANIFEST).is_file() || source.ends_with("src") {

@@ -20,7 +20,7 @@ const LOADERS: [&str; 6] = [
 const WITHOUT_SHARP: [&str; 3] = ["astro", "next", "nuxt"];
 
 /// Adds an obstacle, unless a task can do without the addon of this package or module.
-pub fn refuse(name: &str, plan: &Plan, findings: &mut Findings) {
+pub(super) fn refuse(name: &str, plan: &Plan, findings: &mut Findings) {
     if KEYS
         .check(name)
         .is_err_and(|it| !it.is_skipped(&plan.options.skip))
@@ -33,7 +33,7 @@ pub fn refuse(name: &str, plan: &Plan, findings: &mut Findings) {
 }
 
 /// Returns the project's own dependencies for production that have an addon.
-pub fn in_lock_file(tree: &Tree, process: &Process) -> Vec<String> {
+pub(super) fn in_lock_file(tree: &Tree, process: &Process) -> Vec<String> {
     let folder = process.package.as_ref().map_or("/", |it| &it.folder);
     let text = tree.text(&path::resolve(folder, "package-lock.json"));
     let lock: Value = serde_json::from_str(&text.unwrap_or_default()).unwrap_or_default();

@@ -12,7 +12,12 @@ const LIST: &str = "precompile.json";
 const OUTPUT: &str = ".bytecode";
 
 /// No code of the project runs.
-pub fn add(files: &mut Files, process: &Process, work: &Work, job: &Job) -> anyhow::Result<()> {
+pub(super) fn add(
+    files: &mut Files,
+    process: &Process,
+    work: &Work,
+    job: &Job,
+) -> anyhow::Result<()> {
     let list = format!("{SUPPORT_FOLDER}/{LIST}");
     let mut step = Process {
         command: vec!["node".to_owned(), format!("/.image/{list}")],

@@ -41,7 +41,7 @@ const CANNOT_RUN: [(&str, &str); 4] = [
 ];
 
 /// `installed` is a folder with the files of the stage. A plan has none, and relies on the lock file or on usual names.
-pub fn add(package: &mut Package, manifest: &Value, tree: &Tree, installed: Option<&Path>) {
+pub(super) fn add(package: &mut Package, manifest: &Value, tree: &Tree, installed: Option<&Path>) {
     let folder = &package.folder.clone();
     let lock = tree.text(&path::resolve(folder, "package-lock.json"));
     let lock: Value = serde_json::from_str(&lock.unwrap_or_default()).unwrap_or_default();

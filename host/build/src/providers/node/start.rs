@@ -15,7 +15,7 @@ const FOR_DEVELOPMENT: [&str; 6] = ["build", "dev", "format", "lint", "test", "w
 const FOR_DATABASES: [&str; 3] = ["db", "migrat", "seed"];
 
 /// `installed` is a folder with the files of the stage, unless this is a plan.
-pub fn process(stage: &Stage, installed: Option<&Path>) -> Process {
+pub(super) fn process(stage: &Stage, installed: Option<&Path>) -> Process {
     let (mut process, tree) = (stage.process.clone(), &stage.files.tree);
     let found = ancestors(&process.folder)
         .find_map(|folder| Some((folder, tree.text(&path::resolve(folder, "package.json"))?)));
@@ -52,7 +52,7 @@ pub fn process(stage: &Stage, installed: Option<&Path>) -> Process {
 }
 
 /// The folder itself comes first.
-pub fn ancestors(folder: &str) -> impl Iterator<Item = &str> {
+pub(super) fn ancestors(folder: &str) -> impl Iterator<Item = &str> {
     std::iter::successors(Some(folder), |it| (*it != "/").then(|| path::parent(it)))
 }
 
@@ -66,7 +66,7 @@ fn settings_of_next(tree: &Tree, folder: &str) -> Option<(String, String)> {
 }
 
 /// Returns the modules that the service runs, and those that only another command would run.
-pub fn modules(
+pub(super) fn modules(
     process: &Process,
     stage: &Stage,
     service: Option<&Start>,

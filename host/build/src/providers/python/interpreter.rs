@@ -18,11 +18,11 @@ use crate::providers::Tools;
 use crate::{Findings, Job, Options};
 
 /// The folder among the files of the adapter with what it has generated.
-pub const GENERATED: &str = "__minicloud__/";
+pub(super) const GENERATED: &str = "__minicloud__/";
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub struct Report {
+pub(crate) struct Report {
     programs: Vec<String>,
     pub has_application: bool,
     pub from_procfile: bool,
@@ -37,7 +37,7 @@ struct Obstacle {
     text: String,
 }
 
-pub struct Interpreter {
+pub(crate) struct Interpreter {
     pub report: Report,
     pub component: Vec<u8>,
     /// By their paths in the image.
@@ -45,7 +45,7 @@ pub struct Interpreter {
 }
 
 impl Report {
-    pub fn programs(&self) -> BTreeSet<String> {
+    pub(crate) fn programs(&self) -> BTreeSet<String> {
         self.programs
             .iter()
             .cloned()
@@ -53,7 +53,7 @@ impl Report {
             .collect()
     }
 
-    pub fn add_to(&self, findings: &mut Findings) {
+    pub(crate) fn add_to(&self, findings: &mut Findings) {
         for Obstacle { subject, text } in &self.obstacles {
             let is_package =
                 !subject.is_empty() && !subject.starts_with('-') && !subject.contains(' ');
@@ -67,7 +67,7 @@ impl Report {
 }
 
 impl Interpreter {
-    pub fn read(report: Report, work: &Work) -> anyhow::Result<Interpreter> {
+    pub(crate) fn read(report: Report, work: &Work) -> anyhow::Result<Interpreter> {
         let generated = work.folder.join("files").join(GENERATED);
         let shown = || format!("cannot read the results in {}", work.folder.display());
         let tree = crate::programs::tree::Tree::scan(&generated).with_context(shown)?;
@@ -83,7 +83,7 @@ impl Interpreter {
     }
 }
 
-pub fn run(
+pub(super) fn run(
     flags: &[&OsStr],
     options: &Options,
     tools: &Tools,
@@ -100,7 +100,7 @@ pub fn run(
 }
 
 /// Keeps a report without obstacles until the packages change, because each `compose up` asks for it.
-pub fn check_installs(
+pub(crate) fn check_installs(
     installs: &[Install],
     options: &Options,
     tools: &Tools,
@@ -122,7 +122,7 @@ pub fn check_installs(
     Ok(report)
 }
 
-pub fn build_installs(
+pub(crate) fn build_installs(
     installs: &[Install],
     options: &Options,
     tools: &Tools,

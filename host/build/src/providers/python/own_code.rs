@@ -50,7 +50,7 @@ static STRINGS: LazyLock<Regex> = LazyLock::new(|| {
     pattern(r#"(?s)""".*?"""|'''.*?'''|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'|#[^\n]*"#)
 });
 
-pub fn note(tree: &Tree) -> Option<String> {
+pub(crate) fn note(tree: &Tree) -> Option<String> {
     let mut places = BTreeMap::<String, Vec<String>>::new();
     for (path, _) in tree.below("/") {
         if !path.ends_with(".py") || IGNORED.is_match(path) {

@@ -13,14 +13,14 @@ use crate::providers::Tools;
 use crate::{Findings, Job, Options};
 
 #[derive(Deserialize)]
-pub struct Report {
+pub(super) struct Report {
     obstacles: Vec<String>,
     notes: Vec<String>,
     /// Those of the gems.
     pub programs: Vec<String>,
 }
 
-pub fn install(
+pub(super) fn install(
     installs: &[Install],
     options: &Options,
     tools: &Tools,
@@ -44,12 +44,12 @@ pub fn install(
 }
 
 /// Where [`install`] leaves the gems and their manifest.
-pub fn folder(work: &Work) -> PathBuf {
+pub(super) fn folder(work: &Work) -> PathBuf {
     work.folder.join("out/files")
 }
 
 impl Report {
-    pub fn findings(&self) -> Findings {
+    pub(super) fn findings(&self) -> Findings {
         let mut findings = Findings::default();
         self.obstacles.iter().for_each(|it| findings.obstacle(it));
         self.notes.iter().for_each(|it| findings.note(it));

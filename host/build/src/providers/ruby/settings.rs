@@ -12,7 +12,7 @@ const PUMA: Table = Table::new(
     include_str!("../../../../../adapters/ruby/runtime/minicloud/programs/puma.keys"),
 );
 
-pub fn check(program: &Program, tree: &Tree, skip: &[String], findings: &mut Findings) {
+pub(super) fn check(program: &Program, tree: &Tree, skip: &[String], findings: &mut Findings) {
     if let Some(zone) = program.env.get("TZ").filter(|it| !is_utc(it)) {
         findings.obstacle(format!(
             "Ruby does not support TZ={zone:.60} in a task: set TZ=UTC, and use the gems tzinfo and tzinfo-data"

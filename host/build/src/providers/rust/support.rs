@@ -30,11 +30,11 @@ const UNSUPPORTED: &[(&str, &str)] = &[
 ];
 
 /// The name and the version of each crate, on a line.
-pub struct Dependencies(String);
+pub(super) struct Dependencies(String);
 
 impl Dependencies {
     /// If Cargo cannot list them, the build itself reports why.
-    pub fn of(folder: &Path, args: &BTreeMap<String, String>) -> Dependencies {
+    pub(super) fn of(folder: &Path, args: &BTreeMap<String, String>) -> Dependencies {
         let tree = Command::new("cargo")
             .args([
                 "tree",
@@ -53,7 +53,7 @@ impl Dependencies {
     }
 
     /// Returns the variables that Cargo needs besides those of the job.
-    pub fn variables(
+    pub(super) fn variables(
         &self,
         folder: &Path,
         job: &Job,
@@ -76,7 +76,7 @@ impl Dependencies {
         Ok(variables)
     }
 
-    pub fn advice(&self) -> Option<String> {
+    pub(super) fn advice(&self) -> Option<String> {
         UNSUPPORTED.iter().find_map(|(start, advice)| {
             let name = self.find(start)?.trim_end_matches(" (*)");
             Some(format!("{name} does not support WASI: {advice}"))

@@ -46,14 +46,14 @@ type Compress = fn(&[u8]) -> io::Result<Vec<u8>>;
 
 /// What an image can still take.
 #[derive(Clone, Copy)]
-pub struct Room {
+pub(super) struct Room {
     entries: usize,
     path_bytes: usize,
     bytes: usize,
 }
 
 impl Room {
-    pub fn beside(server: &[u8], files: &Files) -> Room {
+    pub(super) fn beside(server: &[u8], files: &Files) -> Room {
         let mut folders = BTreeSet::new();
         let mut room = Room {
             entries: IMAGE_ENTRIES_MAX,
@@ -85,7 +85,7 @@ impl Room {
 }
 
 /// Removes the user's copies whose content is not that of their file. Times would not tell, because Git keeps none.
-pub fn remove_outdated(files: &mut Files, job: &Job) {
+pub(super) fn remove_outdated(files: &mut Files, job: &Job) {
     let mut outdated = Vec::new();
     for (path, copy) in files.iter() {
         let (original, reader): (_, Box<dyn Read + '_>) = match path.rsplit_once('.') {
@@ -115,7 +115,7 @@ pub fn remove_outdated(files: &mut Files, job: &Job) {
 }
 
 /// The largest files come first, in case there is no room for all copies. `cache` keeps the results for the next build.
-pub fn add(files: &mut Files, mut room: Room, cache: &Path, job: &Job) -> io::Result<()> {
+pub(super) fn add(files: &mut Files, mut room: Room, cache: &Path, job: &Job) -> io::Result<()> {
     fs::create_dir_all(cache)?;
     let (mut added, mut used) = (Files::new(), BTreeSet::<PathBuf>::new());
     let mut without_room = BTreeSet::new();

@@ -36,7 +36,7 @@ static COMPILED: LazyLock<[Vec<Regex>; SIGNS.len()]> = LazyLock::new(|| {
 });
 
 /// `path` is relative to the site.
-pub fn is_server(path: &Path, content: &[u8]) -> bool {
+pub(super) fn is_server(path: &Path, content: &[u8]) -> bool {
     let extension = path.extension().unwrap_or_default();
     let is_near_top = FOLDERS
         .iter()

@@ -10,7 +10,7 @@ use crate::dockerignore::{Dockerignore, FILE, Rule};
 use crate::folder::Files;
 
 /// Fails if version 0.4 left out one of `files`, unless an exception in `list` clearly means it.
-pub fn check(site: &Path, list: &Dockerignore, files: &Files) -> anyhow::Result<()> {
+pub(super) fn check(site: &Path, list: &Dockerignore, files: &Files) -> anyhow::Result<()> {
     let list_path = site.join(FILE);
     let Ok(text) = text_file::read(&list_path) else {
         return Ok(());

@@ -2,11 +2,11 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-pub struct Environment(BTreeMap<String, String>);
+pub(super) struct Environment(BTreeMap<String, String>);
 
 impl Environment {
     /// Ignores empty variables, and the CR that a script with Windows line ends leaves in a value.
-    pub fn new(variables: impl IntoIterator<Item = (String, String)>) -> Environment {
+    pub(super) fn new(variables: impl IntoIterator<Item = (String, String)>) -> Environment {
         let mut kept = BTreeMap::new();
         for (name, value) in variables {
             let value = value.trim_matches(['\u{feff}', '\r', '\n']);
@@ -17,23 +17,23 @@ impl Environment {
         Environment(kept)
     }
 
-    pub fn of_process() -> Environment {
+    pub(super) fn of_process() -> Environment {
         Environment::new(std::env::vars_os().filter_map(|(name, value)| {
             Some((name.into_string().ok()?, value.into_string().ok()?))
         }))
     }
 
-    pub fn get(&self, name: &str) -> Option<&str> {
+    pub(super) fn get(&self, name: &str) -> Option<&str> {
         self.0.get(name).map(String::as_str)
     }
 
     /// The variables whose names begin with `AWS_`.
-    pub fn of_aws(&self) -> impl Iterator<Item = (&String, &String)> {
+    pub(super) fn of_aws(&self) -> impl Iterator<Item = (&String, &String)> {
         self.0.iter().filter(|(name, _)| name.starts_with("AWS_"))
     }
 
     /// Replaces `~` at the start of a path with the home directory.
-    pub fn expand(&self, path: &str) -> PathBuf {
+    pub(super) fn expand(&self, path: &str) -> PathBuf {
         match (path.strip_prefix("~/"), self.get("HOME")) {
             (Some(rest), Some(home)) => Path::new(home).join(rest),
             _ => path.into(),

@@ -22,7 +22,7 @@ const OUTPUT_BYTES_MAX: u64 = 64 << 10;
 const VALIDITY_MIN: SignedDuration = SignedDuration::from_mins(5);
 
 #[derive(Debug)]
-pub struct CredentialProcess {
+pub(super) struct CredentialProcess {
     program: String,
     arguments: Vec<String>,
     /// The last credentials, and when they expire.
@@ -39,7 +39,7 @@ struct Output {
 }
 
 impl CredentialProcess {
-    pub fn new(command: &str) -> anyhow::Result<CredentialProcess> {
+    pub(super) fn new(command: &str) -> anyhow::Result<CredentialProcess> {
         let mut words = minicloud_compose::split_words(command)
             .unwrap_or_default()
             .into_iter();

@@ -15,14 +15,14 @@ const DEFAULT: &str = "default";
 type Section = BTreeMap<String, String>;
 
 #[derive(Default)]
-pub struct Profile {
+pub(super) struct Profile {
     pub name: String,
     settings: Section,
 }
 
 impl Profile {
     /// Reads the profile that the environment selects. Only the default profile may be missing.
-    pub fn read(environment: &Environment) -> anyhow::Result<Profile> {
+    pub(super) fn read(environment: &Environment) -> anyhow::Result<Profile> {
         let selected = Profile::selected(environment);
         let name = selected.unwrap_or(DEFAULT);
         let mut config = read_file(environment, "AWS_CONFIG_FILE", "config")?;
@@ -54,13 +54,13 @@ impl Profile {
     }
 
     /// The name of the profile, if the user has chosen one.
-    pub fn selected(environment: &Environment) -> Option<&str> {
+    pub(super) fn selected(environment: &Environment) -> Option<&str> {
         let name = environment.get("AWS_PROFILE");
         name.or(environment.get("AWS_DEFAULT_PROFILE"))
     }
 
     /// An empty setting counts as missing.
-    pub fn get(&self, key: &str) -> Option<&str> {
+    pub(super) fn get(&self, key: &str) -> Option<&str> {
         let value = self.settings.get(key)?;
         (!value.is_empty()).then_some(value)
     }

@@ -17,7 +17,7 @@ use crate::terminal::output::warn;
 /// The maximum size of a file with certificate authorities.
 const CA_BUNDLE_BYTES_MAX: usize = 4 << 20;
 
-pub fn builder(bucket: &str, environment: &Environment) -> anyhow::Result<AmazonS3Builder> {
+pub(super) fn builder(bucket: &str, environment: &Environment) -> anyhow::Result<AmazonS3Builder> {
     let profile = match Profile::read(environment) {
         // A script that sets everything in variables does not depend on the files.
         Err(error)
@@ -48,7 +48,7 @@ fn client(environment: &Environment, profile: &Profile) -> anyhow::Result<Client
 }
 
 /// The certificate authorities to trust instead of those of the system, also as text.
-pub fn authorities(
+pub(super) fn authorities(
     environment: &Environment,
     profile: &Profile,
 ) -> anyhow::Result<Option<(String, Vec<Certificate>)>> {
@@ -219,7 +219,7 @@ fn has(builder: &AmazonS3Builder, key: Key) -> bool {
 }
 
 /// The spellings that the S3 client accepts.
-pub fn is_true(value: &str) -> bool {
+pub(super) fn is_true(value: &str) -> bool {
     is_one_of(value, &["true", "1", "on", "yes", "y"])
 }
 

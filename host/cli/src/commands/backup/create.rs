@@ -23,7 +23,7 @@ Examples:
 The cluster continues to work while the backup is created. It contains each volume that has no continuous backup, as it is at one instant. \
 For s3://, set AWS_ACCESS_KEY_ID, \
 AWS_SECRET_ACCESS_KEY, and AWS_REGION or AWS_ENDPOINT_URL, or use a profile in ~/.aws, which AWS_PROFILE selects.")]
-pub struct Create {
+pub(crate) struct Create {
     /// Include the data of only this volume; can be repeated
     #[arg(long, value_name = "NAME")]
     volume: Vec<String>,
@@ -41,7 +41,7 @@ pub struct Create {
 }
 
 impl Create {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         // Missing credentials are reported before the user types a passphrase. A file is created
         // later, because Ctrl-C at the prompt would leave it behind.
         let upload = match self.place {

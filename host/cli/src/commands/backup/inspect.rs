@@ -11,7 +11,7 @@ use crate::format::inspect::InspectFlags;
 use crate::format::render::{ago, facts, milliseconds_now};
 
 #[derive(Args, Debug)]
-pub struct Inspect {
+pub(crate) struct Inspect {
     #[command(flatten)]
     inspecting: InspectFlags,
     #[command(flatten)]
@@ -22,7 +22,7 @@ pub struct Inspect {
 }
 
 impl Inspect {
-    pub async fn run(self) -> anyhow::Result<()> {
+    pub(crate) async fn run(self) -> anyhow::Result<()> {
         let source = open(&self.place, &self.passphrase)?;
         let summary = archive::read(source, |_, _, _| Ok(()))
             .with_context(|| format!("cannot read the backup {}", self.place))?;

@@ -26,7 +26,7 @@ Examples:
 
 The first backup begins at once. The cluster stores the passphrase and your keys for S3, encrypted. \
 A new schedule replaces all settings of the old one.")]
-pub struct Schedule {
+pub(crate) struct Schedule {
     /// Time zone of the schedule, such as Europe/Paris [default: UTC]
     #[arg(long, value_name = "ZONE", requires = "url")]
     timezone: Option<String>,
@@ -61,7 +61,7 @@ pub struct Schedule {
 }
 
 impl Schedule {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let mut status = match (self.times.as_deref(), &self.url) {
             (None, _) if self.take_over => {
                 client.resume_backup_schedule().await?;

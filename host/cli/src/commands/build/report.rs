@@ -7,7 +7,7 @@ use minicloud_core::units::format_size;
 use crate::format::render::image::by_package;
 
 /// The report for an imported image.
-pub fn text(reference: &Reference, image: &ImageSummary, world: &World) -> String {
+pub(super) fn text(reference: &Reference, image: &ImageSummary, world: &World) -> String {
     let mut lines = vec![format!(
         "{reference}  {}  {}",
         image.digest,

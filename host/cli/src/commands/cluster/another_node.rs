@@ -19,7 +19,7 @@ fn unused(folder: &Path) -> (u8, PathBuf) {
 }
 
 /// The command that creates another cluster beside the node in `folder`.
-pub fn init(program: &str, folder: &Path) -> String {
+pub(super) fn init(program: &str, folder: &Path) -> String {
     let (number, folder) = unused(folder);
     format!(
         "{program} --data-dir {} init --listen-addr 127.0.0.{number}:{NODE_PORT}",
@@ -28,7 +28,7 @@ pub fn init(program: &str, folder: &Path) -> String {
 }
 
 /// The command that adds another node to a cluster, beside the node in `folder`.
-pub fn join(program: &str, folder: &Path, token: &str, manager: SocketAddr) -> String {
+pub(super) fn join(program: &str, folder: &Path, token: &str, manager: SocketAddr) -> String {
     let (number, folder) = unused(folder);
     let folder = shell_word(&folder.display().to_string());
 

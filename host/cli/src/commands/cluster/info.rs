@@ -15,13 +15,13 @@ use crate::local_node::data_dir::Choice;
 use crate::terminal::output::{say, warn};
 
 #[derive(Args, Debug)]
-pub struct ShowInfo {
+pub(crate) struct ShowInfo {
     #[arg(short, long, default_value = "table", hide_possible_values = true, help = FORMAT_HELP)]
     format: Format,
 }
 
 impl ShowInfo {
-    pub async fn run(self, choice: &Choice) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, choice: &Choice) -> anyhow::Result<()> {
         let client = match (connect::client(choice).await, &self.format) {
             (Err(_), Format::Template(template)) if has_no_node(choice) => {
                 return template.print_objects(&[inactive_info()]);
@@ -60,7 +60,7 @@ async fn description(client: &Client, info: &Info) -> Option<NodeDescription> {
     Some(client.node("self").await.ok()?.description)
 }
 
-pub fn warn_of_problems(info: &Info) {
+pub(super) fn warn_of_problems(info: &Info) {
     warn(&info.address_problems);
     warn(&info.connection_problems);
     if info.removed {

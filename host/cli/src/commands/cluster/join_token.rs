@@ -18,7 +18,7 @@ use crate::terminal::shell::shell_word;
   minicloud join-token worker            print the command that adds a worker
   minicloud join-token -q manager        print only the token
   minicloud join-token --rotate worker   replace the token")]
-pub struct JoinTokenArgs {
+pub(crate) struct JoinTokenArgs {
     /// Replace the token; the old one is no longer valid
     #[arg(long)]
     rotate: bool,
@@ -41,7 +41,7 @@ fn role() -> impl TypedValueParser<Value = Role> {
 }
 
 impl JoinTokenArgs {
-    pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
+    pub(crate) fn run(self, choice: &Choice) -> anyhow::Result<()> {
         let token: JoinToken = block_on(async {
             let client = connect::client(choice).await?;
             let token = if self.rotate {
@@ -71,7 +71,7 @@ impl JoinTokenArgs {
 
 /// Explains how to add a node, with a command that the user can paste. If the cluster uses a
 /// loopback address, the command is for this machine, or else for another one.
-pub fn instructions(token: &JoinToken, program: &str, folder: &Path) -> String {
+pub(super) fn instructions(token: &JoinToken, program: &str, folder: &Path) -> String {
     let JoinToken {
         role,
         token,

@@ -10,7 +10,7 @@ const WORKS_TIMEOUT: Duration = Duration::from_secs(15);
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Returns the description of the node when it has the log as a manager, or its first view as a worker.
-pub async fn wait_until_it_works(client: &Client) -> anyhow::Result<Info> {
+pub(super) async fn wait_until_it_works(client: &Client) -> anyhow::Result<Info> {
     let deadline = Instant::now() + WORKS_TIMEOUT;
     loop {
         let info = client.info().await?;
@@ -53,7 +53,7 @@ async fn explain(client: &Client, info: &Info) -> String {
 }
 
 /// A machine that was installed again has left its old entry, which still counts for the quorum.
-pub fn predecessor_warnings(info: &Info) -> Vec<String> {
+pub(super) fn predecessor_warnings(info: &Info) -> Vec<String> {
     let managers = info.managers.iter();
     let old = managers.filter(|old| old.id != info.node_id && old.address == info.address);
     old.map(|old| {

@@ -19,14 +19,14 @@ use crate::terminal::output::{say, warn};
     after_help = "The volumes of the node are kept in its data directory; everything else there is removed.
 Demote a manager first with 'minicloud node demote', or use --force."
 )]
-pub struct Leave {
+pub(crate) struct Leave {
     /// Leave even if this node is a manager, or if no manager can be reached
     #[arg(short, long)]
     force: bool,
 }
 
 impl Leave {
-    pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
+    pub(crate) fn run(self, choice: &Choice) -> anyhow::Result<()> {
         // A copy must not speak for its original, so only its files are removed.
         let own = choice.for_new()?;
         let is_copy = refused_as_copy(&own).is_some() && !process_lives(&own);

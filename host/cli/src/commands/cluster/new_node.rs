@@ -79,7 +79,7 @@ impl Init {
 }
 
 #[derive(Args)]
-pub struct Join {
+pub(crate) struct Join {
     #[command(flatten)]
     addresses: AddressArgs,
     /// Join token, which also sets the role of the node; 'minicloud join-token' prints it, and '-' reads it
@@ -101,7 +101,7 @@ pub struct Join {
 }
 
 impl Join {
-    pub fn run(mut self, choice: &Choice) -> anyhow::Result<()> {
+    pub(crate) fn run(mut self, choice: &Choice) -> anyhow::Result<()> {
         self.token = read_token(self.token)?;
         let folder = choice.for_new()?;
         let manager = Machine::REAL.remote(&self.manager)?;

@@ -22,14 +22,14 @@ use crate::terminal::output::say;
 Stop the node first. It keeps every change that it has received, and the workers follow it with their \
 tasks. The other managers must never run again with their old data: remove their data directories, \
 and join them as new nodes.")]
-pub struct Recover {
+pub(crate) struct Recover {
     /// Make this manager the only one; the others must be lost for good
     #[arg(long, required = true)]
     force_new_cluster: bool,
 }
 
 impl Recover {
-    pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
+    pub(crate) fn run(self, choice: &Choice) -> anyhow::Result<()> {
         if !self.force_new_cluster {
             bail!("'minicloud recover' does nothing without --force-new-cluster");
         }

@@ -20,7 +20,7 @@ use crate::terminal::output::{say, warn};
 
 impl RestoreArgs {
     /// Fails if `--passphrase-file` is used without `--from-backup`.
-    pub fn check_without_backup(&self) -> anyhow::Result<()> {
+    pub(crate) fn check_without_backup(&self) -> anyhow::Result<()> {
         if self.passphrase.is_given() {
             bail!("--passphrase-file has no effect without --from-backup");
         }

@@ -22,7 +22,7 @@ use crate::terminal::output::say;
 #[command(after_help = "\
 The node keeps the addresses that you set here. If its machine gets a new address, the node follows \
 by itself.")]
-pub struct Start {
+pub(crate) struct Start {
     /// New address that other nodes use for this node: an IP address or the name of an interface,
     /// with or without a port
     #[arg(long, value_name = "ADDR")]
@@ -51,7 +51,7 @@ pub struct Start {
 }
 
 impl Start {
-    pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
+    pub(crate) fn run(self, choice: &Choice) -> anyhow::Result<()> {
         let folder = choice.for_new()?;
         if is_running(&folder) {
             if let Some(message) = connect::still_starting(&folder) {

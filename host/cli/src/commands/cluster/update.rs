@@ -31,7 +31,7 @@ Examples:
 
 #[derive(Args, Debug)]
 #[command(after_help = EXAMPLES)]
-pub struct Update {
+pub(crate) struct Update {
     #[command(flatten)]
     egress: EgressFlags,
     #[command(flatten)]
@@ -63,18 +63,17 @@ pub struct Update {
 }
 
 impl Update {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let clients = self.https.clients_change();
         let change = UpdateCluster {
             egress: self.egress.change(),
             https: self.https.change(),
             acme: self.acme.change()?,
         };
-        let mut volumes = VolumeDefaultsChange {
+        let volumes = VolumeDefaultsChange {
             copies: self.volume_copies,
             replace_after_ms: self.volume_replace_after,
             keep_deleted_ms: self.volume_keep_deleted,
-            ..VolumeDefaultsChange::default()
         };
 
         let mut settings = UpdateSettings::from(change.clone());

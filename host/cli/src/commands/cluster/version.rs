@@ -16,7 +16,7 @@ use crate::terminal::output::say;
 const API_VERSION: &str = "1";
 
 #[derive(Args, Debug)]
-pub struct ShowVersion {
+pub(crate) struct ShowVersion {
     #[arg(short, long, default_value = "table", hide_possible_values = true, help = FORMAT_HELP)]
     format: Format,
 }
@@ -54,7 +54,7 @@ impl Object for Versions {
 
 impl ShowVersion {
     /// Prints the versions. This works without a node, too.
-    pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
+    pub(crate) fn run(self, choice: &Choice) -> anyhow::Result<()> {
         let node = block_on(async {
             Ok::<_, anyhow::Error>(connect::client(choice).await?.version().await?)
         });

@@ -10,7 +10,7 @@ use crate::project::{image, survey};
 use crate::runtime::block_on;
 
 #[derive(Args, Debug)]
-pub struct Build {
+pub(super) struct Build {
     /// Services to build [default: all with a 'build' section]
     #[arg(value_name = "SVC")]
     services: Vec<String>,
@@ -19,7 +19,7 @@ pub struct Build {
 }
 
 #[derive(Args, Debug)]
-pub struct Pull {
+pub(super) struct Pull {
     /// Services whose images are pulled [default: all with an 'image']
     #[arg(value_name = "SVC")]
     services: Vec<String>,
@@ -28,7 +28,7 @@ pub struct Pull {
 }
 
 impl Build {
-    pub fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
         let args = self.project.within(outer);
         let wanted = Wanted {
             services: self.services.clone(),
@@ -58,7 +58,7 @@ impl Build {
 }
 
 impl Pull {
-    pub fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
         let project = self.project.within(outer).project(Wanted {
             services: self.services.clone(),
             ..Wanted::default()

@@ -11,7 +11,7 @@ use crate::runtime::block_on;
 use crate::terminal::output::say;
 
 #[derive(Args, Debug)]
-pub struct Check {
+pub(super) struct Check {
     /// Services to check, with their dependencies [default: all]
     #[arg(value_name = "SVC")]
     services: Vec<String>,
@@ -20,7 +20,7 @@ pub struct Check {
 }
 
 impl Check {
-    pub fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
         let (args, data_dir) = (self.project.within(outer), choice.for_new()?);
         let (mut loaded, mut survey) = (args.load()?, Survey::new(None, &data_dir));
         loaded.share_builds();

@@ -8,7 +8,7 @@ use crate::project::load::ProjectArgs;
 use crate::terminal::output::{self, say, warn};
 
 #[derive(Args, Debug)]
-pub struct Config {
+pub(super) struct Config {
     /// Format of the output
     #[arg(long, value_name = "FORMAT", value_enum, default_value = "yaml")]
     format: Format,
@@ -35,7 +35,7 @@ enum Format {
 }
 
 impl Config {
-    pub fn run(self, outer: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn run(self, outer: &ProjectArgs) -> anyhow::Result<()> {
         let args = self.project.within(outer);
         let (mut loaded, project) = args.check(args.load()?, Wanted::default())?;
         check_builds(&loaded, &project)?;

@@ -28,7 +28,7 @@ use crate::runtime::block_on;
 use crate::terminal::output::warn;
 
 #[derive(Args, Debug)]
-pub struct Down {
+pub(super) struct Down {
     /// Remove the volumes of the project too; their data is kept for a day
     #[arg(short, long)]
     volumes: bool,
@@ -43,7 +43,7 @@ pub struct Down {
 }
 
 impl Down {
-    pub fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
         let owner = self.owner(&self.project.within(outer))?;
         let name = &owner.name;
         let node = ProjectNode::find(choice, name)?;
@@ -200,10 +200,7 @@ impl Down {
     }
 
     async fn remove_volume(&self, client: &Client, name: &str) -> anyhow::Result<()> {
-        let mut request = RemoveVolume {
-            purge: self.purge,
-            ..RemoveVolume::default()
-        };
+        let request = RemoveVolume { purge: self.purge };
         let removed = client.remove_volume(name, &request).await?;
 
         eprintln!("Volume {name}  removed");

@@ -10,16 +10,15 @@ use crate::project::ownership::Owner;
 use crate::terminal::output::warn;
 
 /// `external` is the result of [`Owner::external`]. A volume keeps its label until a file declares it as its own.
-pub async fn label_volumes(
+pub(super) async fn label_volumes(
     client: &Client,
     owner: &Owner,
     external: &BTreeSet<String>,
 ) -> anyhow::Result<()> {
     for volume in client.volumes().await? {
         let name = &volume.name;
-        let mut request = ExternalVolume {
+        let request = ExternalVolume {
             is_external: external.contains(&format!("volume/{name}")),
-            ..ExternalVolume::default()
         };
         let is_declared = owner.declared.iter().any(|it| it.volumes.contains(name));
         let must_change = match volume.labels.contains_key(EXTERNAL_LABEL) {

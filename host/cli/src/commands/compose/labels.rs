@@ -5,36 +5,39 @@ use minicloud_client::Client;
 use minicloud_client::types::ServiceSummary;
 use minicloud_core::spec::Labels;
 
-pub use crate::project::ownership::{ONE_OFF_OF, PROJECT};
+pub(super) use crate::project::ownership::{ONE_OFF_OF, PROJECT};
 use crate::project::stack;
 
 /// Label with the name of the service in the compose file.
-pub const SERVICE: &str = "com.docker.compose.service";
+pub(super) const SERVICE: &str = "com.docker.compose.service";
 /// Label of a service that `compose stop` has stopped, with its number of tasks. For a global
 /// service, the value is `global` or `global-job`.
-pub const STOPPED: &str = "minicloud.compose.stopped";
+pub(super) const STOPPED: &str = "minicloud.compose.stopped";
 
 /// Whether an object with these labels belongs to the project.
-pub fn is_of(labels: &Labels, project: &str) -> bool {
+pub(super) fn is_of(labels: &Labels, project: &str) -> bool {
     labels.get(PROJECT).is_some_and(|name| name == project)
 }
 
 /// All services of a project.
-pub async fn services(client: &Client, project: &str) -> anyhow::Result<Vec<ServiceSummary>> {
+pub(super) async fn services(
+    client: &Client,
+    project: &str,
+) -> anyhow::Result<Vec<ServiceSummary>> {
     let mut services = client.services().await?;
     services.retain(|service| is_of(&service.labels, project));
     Ok(services)
 }
 
 /// The names of the services that `compose stop` has stopped.
-pub async fn stopped(client: &Client) -> anyhow::Result<BTreeSet<String>> {
+pub(super) async fn stopped(client: &Client) -> anyhow::Result<BTreeSet<String>> {
     let mut services = client.services().await?;
     services.retain(|service| service.labels.contains_key(STOPPED));
     Ok(services.into_iter().map(|service| service.name).collect())
 }
 
 /// The name of a service in the compose file.
-pub fn key(service: &ServiceSummary) -> &str {
+pub(super) fn key(service: &ServiceSummary) -> &str {
     service
         .labels
         .get(SERVICE)
@@ -42,7 +45,7 @@ pub fn key(service: &ServiceSummary) -> &str {
 }
 
 /// The services of the project that the user named, or all if `keys` is empty.
-pub async fn chosen(
+pub(super) async fn chosen(
     client: &Client,
     project: &str,
     keys: &[String],
@@ -68,7 +71,7 @@ pub async fn chosen(
 }
 
 /// The name of a task in the output of `compose`: `worker-3` for the task `shop_worker.3`.
-pub fn task_name(service: &ServiceSummary, task: &str) -> String {
+pub(super) fn task_name(service: &ServiceSummary, task: &str) -> String {
     match task
         .strip_prefix(service.name.as_str())
         .and_then(|rest| rest.strip_prefix('.'))

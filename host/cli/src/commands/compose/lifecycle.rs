@@ -19,7 +19,7 @@ const GLOBAL: &str = "global";
 const GLOBAL_JOB: &str = "global-job";
 
 #[derive(Args, Debug)]
-pub struct Stop {
+pub(super) struct Stop {
     /// Services to stop [default: all]
     #[arg(value_name = "SVC")]
     services: Vec<String>,
@@ -28,7 +28,7 @@ pub struct Stop {
 }
 
 #[derive(Args, Debug)]
-pub struct Start {
+pub(super) struct Start {
     /// Services to start [default: all]
     #[arg(value_name = "SVC")]
     services: Vec<String>,
@@ -37,7 +37,7 @@ pub struct Start {
 }
 
 #[derive(Args, Debug)]
-pub struct Restart {
+pub(super) struct Restart {
     /// Services to restart [default: all]
     #[arg(value_name = "SVC")]
     services: Vec<String>,
@@ -46,7 +46,7 @@ pub struct Restart {
 }
 
 impl Stop {
-    pub fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
         let name = self.project.within(outer).name()?;
         let node = ProjectNode::find(choice, &name)?;
         block_on(async { stop(&node.client(&name).await?, &name, &self.services).await })
@@ -54,7 +54,7 @@ impl Stop {
 }
 
 impl Start {
-    pub fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
         let name = self.project.within(outer).name()?;
         let node = ProjectNode::find(choice, &name)?;
 
@@ -71,7 +71,7 @@ impl Start {
 }
 
 impl Restart {
-    pub fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
         let args = self.project.within(outer);
         let name = args.name()?;
         let node = ProjectNode::find(choice, &name)?;
@@ -98,7 +98,7 @@ impl Restart {
 
 /// Stops services, and waits until their tasks have stopped. A label records the number of tasks,
 /// so that `start` can restore it.
-pub async fn stop(client: &Client, project: &str, keys: &[String]) -> anyhow::Result<()> {
+pub(super) async fn stop(client: &Client, project: &str, keys: &[String]) -> anyhow::Result<()> {
     let services = existing(client, project, keys).await?;
     let running: Vec<&ServiceSummary> = services
         .iter()
@@ -135,7 +135,7 @@ async fn stop_one(client: &Client, service: &ServiceSummary) -> anyhow::Result<(
 }
 
 /// Ends the tasks of a service, and starts new ones. These find the files of the old ones, if the service keeps them.
-pub async fn start_again(client: &Client, name: &str) -> anyhow::Result<()> {
+pub(super) async fn start_again(client: &Client, name: &str) -> anyhow::Result<()> {
     let spec = client.service(name).await?.spec;
     let replicas = match spec.mode {
         ServiceMode::Replicated { replicas } if spec.task.settings.keeps_files => replicas,

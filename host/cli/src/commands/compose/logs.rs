@@ -15,14 +15,14 @@ use crate::project::load::{LongProjectArgs, ProjectArgs};
 use crate::runtime::block_on;
 use crate::terminal::interrupt::interrupted;
 use crate::terminal::output::{Escaping, warn};
-pub use follow::Follow;
-pub use writer::LineFormat;
+pub(super) use follow::Follow;
+pub(super) use writer::LineFormat;
 
 #[derive(Args, Debug)]
 #[command(after_help = "Examples:
   minicloud compose logs -f worker
   minicloud compose logs --tail 100 rng hasher")]
-pub struct Logs {
+pub(super) struct Logs {
     /// Follow the output
     #[arg(short = 'f', long)]
     follow: bool,
@@ -52,7 +52,7 @@ pub struct Logs {
 }
 
 impl Logs {
-    pub fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
         let project = ProjectArgs::from(self.project.clone()).within(outer);
         let name = project.name()?;
         let tail = match self.tail.as_str() {

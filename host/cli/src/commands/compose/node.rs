@@ -21,7 +21,7 @@ use crate::remote;
 use crate::runtime::block_on;
 use crate::terminal::shell::shell_word;
 
-pub struct ProjectNode {
+pub(super) struct ProjectNode {
     folder: PathBuf,
     /// Whether the node was started for the project, or will be.
     own: bool,
@@ -30,7 +30,7 @@ pub struct ProjectNode {
 
 impl ProjectNode {
     /// The node for the project. It may be stopped, or not exist yet.
-    pub fn find(choice: &Choice, project: &str) -> anyhow::Result<ProjectNode> {
+    pub(super) fn find(choice: &Choice, project: &str) -> anyhow::Result<ProjectNode> {
         let node = |folder: PathBuf, own: bool| {
             let project = project.to_owned();
             Ok(ProjectNode {
@@ -81,7 +81,7 @@ impl ProjectNode {
     }
 
     /// Starts the node for the project if it does not run, and creates it if it does not exist.
-    pub fn ensure(
+    pub(super) fn ensure(
         choice: &Choice,
         project: &str,
         address: Option<IpAddr>,
@@ -130,7 +130,7 @@ impl ProjectNode {
 
     /// Notes the compose file in the marker of a project's own node. The first time, returns a warning for each
     /// node that has data of the same file under another project name.
-    pub fn note_file(&self, file: &Path) -> Vec<String> {
+    pub(super) fn note_file(&self, file: &Path) -> Vec<String> {
         let marker = self.folder.join(PROJECT_MARKER);
         if !self.own || !std::fs::metadata(&marker).is_ok_and(|marker| marker.len() == 0) {
             return Vec::new();
@@ -163,21 +163,21 @@ impl ProjectNode {
     }
 
     /// Whether the node was started for the project.
-    pub fn is_own(&self) -> bool {
+    pub(super) fn is_own(&self) -> bool {
         self.own
     }
 
     /// Whether the node exists, running or not.
-    pub fn exists(&self) -> bool {
+    pub(super) fn exists(&self) -> bool {
         remote::chosen().is_some() || holds_node(&self.folder)
     }
 
-    pub fn is_running(&self) -> bool {
+    pub(super) fn is_running(&self) -> bool {
         remote::chosen().is_some() || process_lives(&self.folder)
     }
 
     /// The start of a command for the running node. It has `--data-dir` only if it needs that flag.
-    pub fn command(&self) -> String {
+    pub(super) fn command(&self) -> String {
         if let Some(remote) = remote::chosen() {
             return format!("{} --context {}", data_dir::program(), remote.name);
         }
@@ -191,7 +191,7 @@ impl ProjectNode {
     }
 
     /// A client of the node, which must run.
-    pub async fn client(&self, project: &str) -> anyhow::Result<Client> {
+    pub(super) async fn client(&self, project: &str) -> anyhow::Result<Client> {
         if let Some(remote) = remote::chosen() {
             return Ok(remote.client.clone());
         }
@@ -203,7 +203,7 @@ impl ProjectNode {
 
     /// Stops a node that was started for the project, unless something else uses it. Removes the
     /// node if it no longer has any data.
-    pub fn release(&self, remaining: &Remaining) -> anyhow::Result<()> {
+    pub(super) fn release(&self, remaining: &Remaining) -> anyhow::Result<()> {
         if !self.own {
             return Ok(());
         }

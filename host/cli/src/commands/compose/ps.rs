@@ -16,7 +16,7 @@ use crate::terminal::output::say;
 use row::{COLUMNS, TaskRow};
 
 #[derive(Args, Debug)]
-pub struct Ps {
+pub(super) struct Ps {
     /// Show all tasks, including those that have ended
     #[arg(short, long)]
     all: bool,
@@ -36,7 +36,7 @@ pub struct Ps {
 }
 
 impl Ps {
-    pub fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
         let name = self.project.within(outer).name()?;
         let node = ProjectNode::find(choice, &name)?;
         let found = if node.is_running() {

@@ -11,7 +11,7 @@ use crate::local_node::resting::Content;
 /// What is left on a node, from the point of view of one project. Images do not count, because they
 /// can be built or pulled again.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Remaining {
+pub(super) enum Remaining {
     Nothing,
     /// Only services or volumes of the project, snapshots, or the data of removed volumes.
     Own(Content),
@@ -20,7 +20,7 @@ pub enum Remaining {
 }
 
 impl Remaining {
-    pub async fn find(client: &Client, project: &str) -> anyhow::Result<Remaining> {
+    pub(super) async fn find(client: &Client, project: &str) -> anyhow::Result<Remaining> {
         let (services, volumes, networks, nodes) = tokio::try_join!(
             client.services(),
             client.volumes(),

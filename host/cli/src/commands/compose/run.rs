@@ -35,7 +35,7 @@ use crate::terminal::output::Escaping;
 const TERMINAL_VARIABLE: &str = "MINICLOUD_TERMINAL";
 
 #[derive(Args, Debug)]
-pub struct Run {
+pub(super) struct Run {
     /// Build the image first
     #[arg(long)]
     build: bool,
@@ -53,7 +53,7 @@ pub struct Run {
 }
 
 #[derive(Args, Debug)]
-pub struct Exec {
+pub(super) struct Exec {
     /// Replica beside which the command runs [default: the first one that runs]
     #[arg(long, value_name = "N", value_parser = parse::number::<u32>)]
     index: Option<u32>,
@@ -86,7 +86,7 @@ struct Task {
 }
 
 impl Run {
-    pub fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
         self.execute(choice, outer).map_err(one_off::with_exit_code)
     }
 
@@ -169,7 +169,7 @@ impl Run {
 }
 
 impl Exec {
-    pub fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
         self.execute(choice, outer).map_err(one_off::with_exit_code)
     }
 

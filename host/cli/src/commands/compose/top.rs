@@ -23,7 +23,7 @@ const COLUMNS: &[&str] = &[
 ];
 
 #[derive(Args, Debug)]
-pub struct Top {
+pub(super) struct Top {
     /// Services to show [default: all]
     #[arg(value_name = "SVC")]
     services: Vec<String>,
@@ -32,7 +32,7 @@ pub struct Top {
 }
 
 impl Top {
-    pub fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
         let name = self.project.within(outer).name()?;
         let node = ProjectNode::find(choice, &name)?;
         let rows = block_on(async {

@@ -30,10 +30,10 @@ use crate::runtime::block_on;
 use crate::terminal::interrupt::interrupted;
 use crate::terminal::output::{print_error, warn};
 use ended::{has_ended, wait_until_all_have_ended};
-pub use flags::Up;
+pub(super) use flags::Up;
 
 impl Up {
-    pub fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
         let scale: BTreeMap<String, u32> = self.scale.iter().cloned().collect();
         if scale.len() < self.scale.len() {
             bail!("a service is given twice with --scale: use each service only once");

@@ -36,7 +36,7 @@ const RELOAD_RETRY_INTERVAL: Duration = Duration::from_millis(500);
 #[command(
     after_help = "The services keep running after Ctrl-C. 'compose up --watch' also shows their output."
 )]
-pub struct Watch {
+pub(super) struct Watch {
     /// Don't build and start the services first
     #[arg(long)]
     no_up: bool,
@@ -48,10 +48,10 @@ pub struct Watch {
 }
 
 /// Knows the files of a project as they were when it was created.
-pub struct Watcher(Watched);
+pub(super) struct Watcher(Watched);
 
 impl Watch {
-    pub fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
+    pub(super) fn run(self, choice: &Choice, outer: &ProjectArgs) -> anyhow::Result<()> {
         let args = self.project.within(outer);
         let (loaded, mut project) = args.checked(Wanted {
             services: self.services.clone(),
@@ -86,7 +86,7 @@ impl Watch {
 
 impl Watcher {
     /// Also lets an update replace all tasks of a service at once, unless the file says otherwise.
-    pub fn new(loaded: &Loaded, project: &mut Project) -> anyhow::Result<Watcher> {
+    pub(super) fn new(loaded: &Loaded, project: &mut Project) -> anyhow::Result<Watcher> {
         for service in &mut project.services {
             if matches!(service.source, Source::Build(_)) && !service.is_job() {
                 service.update.parallelism.get_or_insert(0);
@@ -101,7 +101,7 @@ impl Watcher {
     }
 
     /// Runs until it is dropped. A service whose build or start fails keeps its old tasks.
-    pub async fn run(
+    pub(super) async fn run(
         mut self,
         client: &Client,
         loaded: &Loaded,

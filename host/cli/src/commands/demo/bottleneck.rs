@@ -11,7 +11,7 @@ const BUSY_PERCENT_MIN: u64 = 90;
 
 /// A service that works at its concurrency limit.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Bottleneck {
+pub(super) struct Bottleneck {
     pub service: String,
     pub tasks: usize,
     /// Number of requests that one task handles at the same time.
@@ -24,7 +24,7 @@ pub struct Bottleneck {
 
 impl Bottleneck {
     /// Describes the bottleneck, and how to remove it.
-    pub fn sentence(&self) -> String {
+    pub(super) fn sentence(&self) -> String {
         let tasks = if self.tasks == 1 {
             "1 task".to_owned()
         } else {
@@ -44,10 +44,10 @@ impl Bottleneck {
 }
 
 /// The usage of tasks in an earlier update.
-pub type Earlier = BTreeMap<TaskId, TaskUsage>;
+pub(super) type Earlier = BTreeMap<TaskId, TaskUsage>;
 
 /// The usage of all tasks, to compare it with the next update.
-pub fn remember(services: &[ServiceUsage]) -> Earlier {
+pub(super) fn remember(services: &[ServiceUsage]) -> Earlier {
     services
         .iter()
         .flat_map(|service| &service.tasks)
@@ -56,7 +56,7 @@ pub fn remember(services: &[ServiceUsage]) -> Earlier {
 }
 
 /// The busiest service that has worked at its limit since the earlier update, if any.
-pub fn find(earlier: &Earlier, services: &[ServiceUsage]) -> Option<Bottleneck> {
+pub(super) fn find(earlier: &Earlier, services: &[ServiceUsage]) -> Option<Bottleneck> {
     let candidates = services
         .iter()
         .filter_map(|service| saturation(earlier, service));

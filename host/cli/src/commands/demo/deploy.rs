@@ -10,7 +10,7 @@ use super::{HASHER_PORT, PAGE_PORT, RNG_PORT};
 
 const NETWORK: &str = "dockercoins";
 /// The volume of redis.
-pub const VOLUME: &str = "coins";
+pub(super) const VOLUME: &str = "coins";
 const COPIES_MAX: usize = 3;
 /// The services, with the ports that they publish. The first one gets the first node. That is not redis,
 /// so that the commands for that node still work when the user has killed the node of redis.
@@ -23,7 +23,7 @@ const SERVICES: [(&str, Option<u16>); 5] = [
 ];
 
 /// Deploys DockerCoins, and waits until all tasks are running.
-pub async fn dockercoins(nodes: &DemoNodes, workers: u32) -> anyhow::Result<()> {
+pub(super) async fn dockercoins(nodes: &DemoNodes, workers: u32) -> anyhow::Result<()> {
     let client = nodes.client().await?;
     client
         .create_network(&CreateNetwork {

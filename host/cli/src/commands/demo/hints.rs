@@ -18,7 +18,7 @@ const COMMANDS: [&str; 10] = [
     "service update --autoscale 1:20 rng",
 ];
 
-pub async fn print(nodes: &DemoNodes) -> anyhow::Result<()> {
+pub(super) async fn print(nodes: &DemoNodes) -> anyhow::Result<()> {
     say!("Try these commands in another terminal:");
     let program = program();
     if program != "minicloud" {

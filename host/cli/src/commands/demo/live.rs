@@ -42,7 +42,7 @@ struct State {
 }
 
 /// Waits until the workers have a speed, so that neither the page nor the view begins without one.
-pub async fn first_speed(nodes: &DemoNodes) -> View {
+pub(super) async fn first_speed(nodes: &DemoNodes) -> View {
     let mut view = View::default();
     let measuring = async {
         while view.speed().is_none() && nodes.exist() {
@@ -60,7 +60,7 @@ pub async fn first_speed(nodes: &DemoNodes) -> View {
 }
 
 /// Shows the demo until another command stops it.
-pub async fn show(nodes: &DemoNodes, mut view: View, terminal: bool) -> anyhow::Result<()> {
+pub(super) async fn show(nodes: &DemoNodes, mut view: View, terminal: bool) -> anyhow::Result<()> {
     let mut area = RedrawnArea { terminal, lines: 0 };
     let mut tick = tokio::time::interval(REFRESH);
     tick.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
@@ -127,7 +127,7 @@ async fn count_at(address: SocketAddr) -> Option<Count> {
 
 /// What the view remembers between two updates.
 #[derive(Default)]
-pub struct View {
+pub(super) struct View {
     /// Time in seconds and number of hashes, for the current speed.
     samples: VecDeque<(f64, u64)>,
     /// Past speeds for the graph.

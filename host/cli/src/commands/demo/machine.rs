@@ -15,20 +15,20 @@ const OFFSET_STEP: u16 = 10;
 
 /// The address of a node, and the offset of its published ports.
 #[derive(Clone, Copy, Debug)]
-pub struct Place {
+pub(super) struct Place {
     pub listen: SocketAddr,
     pub port_offset: u16,
 }
 
 impl Place {
-    pub fn published(&self, port: u16) -> SocketAddr {
+    pub(super) fn published(&self, port: u16) -> SocketAddr {
         SocketAddr::new(self.listen.ip(), port + self.port_offset)
     }
 }
 
 /// Chooses an address for each node: 127.0.0.1, 127.0.0.2 and so on. If the system does not have
 /// all of them, the nodes share one address and have different ports.
-pub fn places(nodes: u8) -> anyhow::Result<Vec<Place>> {
+pub(super) fn places(nodes: u8) -> anyhow::Result<Vec<Place>> {
     let loopback = |number: u8| IpAddr::from(Ipv4Addr::new(127, 0, 0, number));
     let has_all = (1..=nodes).all(|number| UdpSocket::bind((loopback(number), 0)).is_ok());
 
@@ -63,7 +63,7 @@ fn free_node_address(ip: IpAddr, taken: &[SocketAddr]) -> anyhow::Result<SocketA
 }
 
 /// Fails if a port is in use, or if there is not enough memory.
-pub fn check(places: &[Place]) -> anyhow::Result<()> {
+pub(super) fn check(places: &[Place]) -> anyhow::Result<()> {
     for place in places {
         for port in [PAGE_PORT, RNG_PORT, HASHER_PORT] {
             let address = place.published(port);

@@ -24,14 +24,14 @@ use crate::terminal::shell::shell_word;
 /// the process ID of the command that started the demo. A command locks it while it starts or removes nodes.
 const MARKER: &str = DEMO_MARKER;
 
-pub struct DemoNodes {
+pub(super) struct DemoNodes {
     folder: PathBuf,
     places: Vec<Place>,
 }
 
 impl DemoNodes {
     /// Starts one node at each place. If one of them fails, all are removed.
-    pub fn start(folder: &Path, places: &[Place]) -> anyhow::Result<DemoNodes> {
+    pub(super) fn start(folder: &Path, places: &[Place]) -> anyhow::Result<DemoNodes> {
         if is_demo(folder) {
             remove(folder);
         }
@@ -103,16 +103,16 @@ impl DemoNodes {
         self.folder.join(node_name(index))
     }
 
-    pub fn first_folder(&self) -> PathBuf {
+    pub(super) fn first_folder(&self) -> PathBuf {
         self.node_folder(0)
     }
 
-    pub fn count(&self) -> usize {
+    pub(super) fn count(&self) -> usize {
         self.places.len()
     }
 
     /// A client of the first node that answers.
-    pub async fn client(&self) -> anyhow::Result<Client> {
+    pub(super) async fn client(&self) -> anyhow::Result<Client> {
         let mut last = None;
         for index in 0..self.places.len() {
             match Client::connect_data_dir(&self.node_folder(index)).await {
@@ -124,7 +124,7 @@ impl DemoNodes {
     }
 
     /// The addresses of a published port, one for each node.
-    pub fn published(&self, port: u16) -> Vec<std::net::SocketAddr> {
+    pub(super) fn published(&self, port: u16) -> Vec<std::net::SocketAddr> {
         self.places
             .iter()
             .map(|place| place.published(port))
@@ -132,7 +132,7 @@ impl DemoNodes {
     }
 
     /// The URL of the web page of DockerCoins.
-    pub fn page(&self) -> String {
+    pub(super) fn page(&self) -> String {
         self.published(PAGE_PORT)
             .first()
             .map(|address| format!("http://{address}"))
@@ -140,7 +140,7 @@ impl DemoNodes {
     }
 
     /// The flag ` --data-dir DIR` for `demo --stop`, or nothing for the default directory.
-    pub fn flag(&self) -> String {
+    pub(super) fn flag(&self) -> String {
         match default_folder() {
             Ok(default) if default == self.folder => String::new(),
             _ => format!(
@@ -152,16 +152,16 @@ impl DemoNodes {
 
     /// Whether the demo that this command started still exists. `demo --stop` removes it, and
     /// after that, its directory can belong to another demo.
-    pub fn exist(&self) -> bool {
+    pub(super) fn exist(&self) -> bool {
         let started_by = std::fs::read_to_string(self.folder.join(MARKER));
         started_by.is_ok_and(|pid| pid == std::process::id().to_string())
     }
 
     /// Leaves the nodes running.
-    pub fn keep(self) {}
+    pub(super) fn keep(self) {}
 
     /// Returns whether this call has removed the demo. If another command is doing that, it waits for the end.
-    pub fn remove(self) -> bool {
+    pub(super) fn remove(self) -> bool {
         let _lock = lock(&self.folder);
         let exists = self.exist();
         if exists {
@@ -181,11 +181,11 @@ fn default_pool() -> ipnet::Ipv4Net {
 }
 
 /// Whether the directory belongs to a demo.
-pub fn is_demo(folder: &Path) -> bool {
+pub(super) fn is_demo(folder: &Path) -> bool {
     folder.join(MARKER).is_file()
 }
 
-pub fn is_empty(folder: &Path) -> bool {
+pub(super) fn is_empty(folder: &Path) -> bool {
     std::fs::read_dir(folder).is_ok_and(|mut entries| entries.next().is_none())
 }
 
@@ -198,7 +198,7 @@ fn node_folders(folder: &Path) -> Vec<PathBuf> {
 }
 
 /// Whether any node of a demo in `folder` is running.
-pub fn any_lives(folder: &Path) -> bool {
+pub(super) fn any_lives(folder: &Path) -> bool {
     is_demo(folder) && node_folders(folder).iter().any(|node| process_lives(node))
 }
 
@@ -211,7 +211,7 @@ fn lock(folder: &Path) -> Option<File> {
 }
 
 /// Stops all nodes of the demo, and then removes its directory.
-pub fn remove(folder: &Path) {
+pub(super) fn remove(folder: &Path) {
     if let Some(_lock) = lock(folder) {
         remove_locked(folder);
     }

@@ -15,7 +15,7 @@ use crate::project::image::{self, Resolved};
 use crate::project::{declare, files};
 use crate::terminal::output::say;
 
-pub async fn print(
+pub(super) async fn print(
     client: &Client,
     loaded: &Loaded,
     project: &Project,

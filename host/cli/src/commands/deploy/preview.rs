@@ -22,7 +22,7 @@ use crate::terminal::output::{say, shown, warn};
 
 #[derive(Args, Debug)]
 #[command(next_help_heading = "Previews")]
-pub struct PreviewFlags {
+pub(super) struct PreviewFlags {
     /// Deploy a preview with this name, such as pr-42, instead of the stack; it reads compose.preview.yml and
     /// .env.preview
     #[arg(long, value_name = "NAME", conflicts_with_all = ["dry_run", "no_snapshot"])]

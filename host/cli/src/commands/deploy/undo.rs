@@ -23,7 +23,7 @@ const FAILED_TASK_LINES: u64 = 40;
 /// Timeout for getting them.
 const FAILED_TASK_LOG_TIMEOUT: Duration = Duration::from_secs(10);
 
-pub struct Undo {
+pub(super) struct Undo {
     stack: String,
     /// The tasks that had failed before the deployment.
     failed_before: BTreeSet<TaskId>,
@@ -34,7 +34,7 @@ pub struct Undo {
 }
 
 impl Undo {
-    pub async fn begin(client: &Client, project: &Project) -> anyhow::Result<Undo> {
+    pub(super) async fn begin(client: &Client, project: &Project) -> anyhow::Result<Undo> {
         let mut failed_before = BTreeSet::new();
         for service in &project.services {
             let tasks = client
@@ -59,7 +59,7 @@ impl Undo {
     }
 
     /// The rollback of a service that `ends` would run its old version once more.
-    pub fn note(&mut self, service: &Service, outcome: Outcome, ends: bool) {
+    pub(super) fn note(&mut self, service: &Service, outcome: Outcome, ends: bool) {
         self.services.push(service.name.clone());
         match outcome {
             Outcome::Created => self.created.push(service.name.clone()),
@@ -69,7 +69,7 @@ impl Undo {
     }
 
     /// Returns the error for the user.
-    pub async fn run(
+    pub(super) async fn run(
         self,
         client: &Client,
         cause: anyhow::Error,

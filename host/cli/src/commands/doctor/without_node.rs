@@ -11,12 +11,12 @@ use crate::flags::address::NODE_PORT;
 use crate::local_node::connect::{self, holds_node};
 use crate::local_node::not_running;
 
-pub async fn has_no_running_node(folder: &Path) -> bool {
+pub(super) async fn has_no_running_node(folder: &Path) -> bool {
     let connected = Client::connect_data_dir(folder).await;
     connected.is_err_and(|error| !(connect::is_denied(&error) && folder.exists()))
 }
 
-pub fn check(folder: &Path) -> Vec<Finding> {
+pub(super) fn check(folder: &Path) -> Vec<Finding> {
     let mut findings = machine::check(folder);
     if holds_node(folder) {
         findings.push(Finding::new("node", Severity::Problem, not_running(folder)));

@@ -30,7 +30,7 @@ const MANAGERS_BY_DEFAULT: usize = 3;
 
 The server needs systemd, and the user must be root or may run sudo without a password. If the node does not work \
 in its role, it is removed again.")]
-pub struct Add {
+pub(crate) struct Add {
     /// Role of the node [default: manager until the cluster has three]
     #[arg(long, value_parser = ["manager", "worker"])]
     role: Option<String>,
@@ -54,7 +54,7 @@ pub struct Add {
 }
 
 impl Add {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let nodes = client.nodes().await?;
         let managers = Vec::from_iter(nodes.iter().filter(|node| node.role == Role::Manager));
         let role = match self.role.as_deref() {

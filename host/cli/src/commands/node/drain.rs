@@ -15,7 +15,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const STUCK_AFTER: Duration = Duration::from_secs(3);
 
 /// Waits until the node has no running tasks, or until the user presses Ctrl-C.
-pub async fn wait(client: &Client, node: &str) -> anyhow::Result<()> {
+pub(super) async fn wait(client: &Client, node: &str) -> anyhow::Result<()> {
     tokio::select! {
         drained = wait_until_drained(client, node) => drained,
         () = interrupted() => Err(Interrupted::node(node).into()),

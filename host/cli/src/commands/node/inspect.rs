@@ -9,7 +9,7 @@ use crate::format::inspect::{InspectFlags, labels};
 use crate::format::render::{ago, cores, facts, milliseconds_now};
 
 #[derive(Args, Debug)]
-pub struct Inspect {
+pub(crate) struct Inspect {
     #[command(flatten)]
     inspecting: InspectFlags,
     /// IDs or hostnames; 'self' is this node
@@ -18,7 +18,7 @@ pub struct Inspect {
 }
 
 impl Inspect {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let now_ms = milliseconds_now();
         self.inspecting
             .run(

@@ -18,7 +18,7 @@ use crate::terminal::output::{say, warn};
   minicloud preview allow --reset shop
 
 Each flag adds to what is allowed. Whoever can deploy a preview of the stack gets all of it.")]
-pub struct Allow {
+pub(crate) struct Allow {
     /// Outgoing connections, as for 'service create'; can be repeated
     #[arg(long, value_name = "RULE", value_delimiter = ',')]
     egress: Vec<EgressRule>,
@@ -63,7 +63,7 @@ pub struct Allow {
 }
 
 impl Allow {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let settings = supported(client.preview_settings().await)?;
         let old = settings.allowance(&self.stack);
         let mut new = if self.reset {

@@ -22,7 +22,7 @@ struct Frame<'a> {
     samples: u64,
 }
 
-pub fn svg(title: &str, stacks: &Stacks) -> String {
+pub(super) fn svg(title: &str, stacks: &Stacks) -> String {
     let total = stacks.values().sum::<u64>().max(1) as f64;
     let scale = (WIDTH - 2.0 * MARGIN) / total;
     let mut frames = frames(stacks);

@@ -15,7 +15,7 @@ const IPV6: u8 = 4;
 /// The destination of a connection. Names are not resolved here, because only the network knows
 /// them.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Target {
+pub(super) struct Target {
     pub host: String,
     pub port: u16,
 }
@@ -23,7 +23,7 @@ pub struct Target {
 /// The reply code for a client.
 #[derive(Clone, Copy)]
 #[repr(u8)]
-pub enum Reply {
+pub(super) enum Reply {
     Succeeded = 0,
     GeneralFailure = 1,
     NotAllowed = 2,
@@ -34,7 +34,9 @@ pub enum Reply {
 }
 
 /// Reads the greeting and the request of a client.
-pub async fn accept(stream: &mut (impl AsyncRead + AsyncWrite + Unpin)) -> io::Result<Target> {
+pub(super) async fn accept(
+    stream: &mut (impl AsyncRead + AsyncWrite + Unpin),
+) -> io::Result<Target> {
     negotiate(stream).await?;
 
     if stream.read_u8().await? != VERSION {
@@ -90,7 +92,7 @@ async fn name(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<String> {
 }
 
 /// Sends the reply to a request. The bound address in it has no meaning here, so it is zero.
-pub async fn reply(stream: &mut (impl AsyncWrite + Unpin), reply: Reply) -> io::Result<()> {
+pub(super) async fn reply(stream: &mut (impl AsyncWrite + Unpin), reply: Reply) -> io::Result<()> {
     stream
         .write_all(&[VERSION, reply as u8, 0, IPV4, 0, 0, 0, 0, 0, 0])
         .await

@@ -29,7 +29,7 @@ Put flags before IMAGE. Everything after it is passed to the tasks as arguments.
 
 #[derive(Args, Debug)]
 #[command(after_help = EXAMPLES)]
-pub struct Create {
+pub(crate) struct Create {
     /// Service name [default: generated from the name of the image]
     #[arg(long)]
     name: Option<String>,
@@ -70,7 +70,7 @@ pub struct Create {
 }
 
 impl Create {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let waiting = self.waiting;
         let mut service = self.request()?;
         warn(&misplaced_flags::<Create>(&service.image, &service.args));

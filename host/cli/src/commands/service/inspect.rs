@@ -16,7 +16,7 @@ use crate::format::render::service::mode;
 use crate::format::render::{ago, cores, duration, facts, iso_time, milliseconds_now, ports};
 
 #[derive(Args, Debug)]
-pub struct Inspect {
+pub(crate) struct Inspect {
     #[command(flatten)]
     inspecting: InspectFlags,
     /// Names or IDs
@@ -25,7 +25,7 @@ pub struct Inspect {
 }
 
 impl Inspect {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let networks = if self.inspecting.has_template() {
             client.networks().await?
         } else {

@@ -20,7 +20,7 @@ const COLOURS: [u8; 6] = [36, 33, 32, 35, 34, 31];
   minicloud service logs -f worker
   minicloud service logs --tail 100 --since 10m -t worker
   minicloud service logs --since 2026-01-31T14:00:00Z --raw TASK")]
-pub struct Logs {
+pub(crate) struct Logs {
     /// Follow the output
     #[arg(short, long)]
     follow: bool,
@@ -59,7 +59,7 @@ fn tail(text: &str) -> Result<Tail, String> {
 }
 
 impl Logs {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let since_ms = self.since.map(|since| since.at_ms(milliseconds_now()));
         let until_ms = self
             .until

@@ -7,13 +7,13 @@ use crate::format::list::{ListFlags, Listed};
 use crate::format::render::service::{mode, ports_and_routes, replicas};
 
 #[derive(Args, Debug)]
-pub struct Ls {
+pub(crate) struct Ls {
     #[command(flatten)]
     listing: ListFlags,
 }
 
 impl Ls {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         self.listing.print(client.services().await?)
     }
 }

@@ -12,7 +12,7 @@ use crate::terminal::output::{say, warn};
   minicloud service ps worker
   minicloud service ps --filter desired-state=running worker rng
   minicloud service ps --no-trunc worker   show full errors and backtraces")]
-pub struct Ps {
+pub(crate) struct Ps {
     #[command(flatten)]
     listing: TaskListing,
     /// Names or IDs
@@ -21,7 +21,7 @@ pub struct Ps {
 }
 
 impl Ps {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         self.listing.check()?;
 
         let mut tasks = Vec::new();

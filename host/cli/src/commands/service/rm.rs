@@ -8,7 +8,7 @@ use crate::rollout::progress;
 use crate::terminal::output::{say, warn};
 
 #[derive(Args, Debug)]
-pub struct Rm {
+pub(crate) struct Rm {
     #[command(flatten)]
     waiting: WaitFlags,
     /// Names or IDs
@@ -17,7 +17,7 @@ pub struct Rm {
 }
 
 impl Rm {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let mut removed = Vec::new();
         let outcome = each(&self.services, async |service| {
             warn(&client.remove_service(service).await?.warnings);

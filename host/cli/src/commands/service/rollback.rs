@@ -11,7 +11,7 @@ use crate::terminal::output::{say, warn};
 #[command(
     after_help = "Example:\n  minicloud service rollback web\n\nA second rollback restores the version before the first one."
 )]
-pub struct Rollback {
+pub(crate) struct Rollback {
     #[command(flatten)]
     waiting: WaitFlags,
     /// Name or ID
@@ -19,13 +19,17 @@ pub struct Rollback {
 }
 
 impl Rollback {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         roll_back(client, &self.service, self.waiting).await
     }
 }
 
 /// Restores the previous version of the service, and waits until it has converged.
-pub async fn roll_back(client: &Client, service: &str, waiting: WaitFlags) -> anyhow::Result<()> {
+pub(super) async fn roll_back(
+    client: &Client,
+    service: &str,
+    waiting: WaitFlags,
+) -> anyhow::Result<()> {
     let changed = client
         .rollback_service(service, &RollbackService::default())
         .await?;

@@ -28,7 +28,7 @@ const COLUMNS: &[&str] = &[
 #[command(
     after_help = "This also works while the schedule is paused. The exit code is 1 if the run fails."
 )]
-pub struct Run {
+pub(crate) struct Run {
     #[command(flatten)]
     waiting: WaitFlags,
     /// Name or ID
@@ -37,7 +37,7 @@ pub struct Run {
 
 #[derive(Args, Debug)]
 #[command(after_help = "'minicloud service logs TASK' shows the output of a run.")]
-pub struct Runs {
+pub(crate) struct Runs {
     /// Output format
     #[arg(long, value_enum, default_value = "text")]
     format: TextOrJson,
@@ -46,14 +46,14 @@ pub struct Runs {
 }
 
 #[derive(Args, Debug)]
-pub struct Jobs {
+pub(crate) struct Jobs {
     /// Names or IDs
     #[arg(required = true, value_name = "JOB")]
     jobs: Vec<String>,
 }
 
 impl Run {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let job = &self.job;
         let Some(number) = client.run_job(job).await?.number else {
             say!("{job}");
@@ -90,7 +90,7 @@ async fn wait_for_end(client: &Client, job: &str, number: u64) -> anyhow::Result
 }
 
 impl Runs {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let (job, now_ms) = (&self.job, milliseconds_now());
         let service = client.service(job).await?;
         let schedule = service.summary.schedule.with_context(|| {
@@ -146,7 +146,7 @@ fn cells(run: &automation::Run, now_ms: u64) -> Vec<String> {
 }
 
 impl Jobs {
-    pub async fn pause(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn pause(self, client: &Client) -> anyhow::Result<()> {
         for job in &self.jobs {
             client.pause_job(job).await?;
             say!("{job}");
@@ -154,7 +154,7 @@ impl Jobs {
         Ok(())
     }
 
-    pub async fn resume(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn resume(self, client: &Client) -> anyhow::Result<()> {
         for job in &self.jobs {
             client.resume_job(job).await?;
             say!("{job}");

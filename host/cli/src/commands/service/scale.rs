@@ -13,7 +13,7 @@ use crate::terminal::output::{say, warn};
 
 #[derive(Args, Debug)]
 #[command(after_help = "Example:\n  minicloud service scale worker=10 rng=3")]
-pub struct Scale {
+pub(crate) struct Scale {
     #[command(flatten)]
     waiting: WaitFlags,
     /// Services with their number of tasks; for a job, the number of tasks that must complete;
@@ -23,7 +23,7 @@ pub struct Scale {
 }
 
 impl Scale {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let services = unique(&self.services)?;
         let changed = client.scale_services(&ScaleServices { services }).await?;
         warn(&changed.warnings);

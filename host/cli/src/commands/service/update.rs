@@ -22,7 +22,7 @@ Examples:
 
 #[derive(Args, Debug)]
 #[command(after_help = EXAMPLES)]
-pub struct Update {
+pub(crate) struct Update {
     /// Image of the tasks: a name or the path of a component file, see 'service create'
     #[arg(long)]
     image: Option<String>,
@@ -141,7 +141,7 @@ fn arguments(text: &str) -> Result<Arguments, String> {
 }
 
 impl Update {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let service = self.service.clone();
         let waiting = self.waiting;
         let rollback = self.rollback;

@@ -18,14 +18,14 @@ use serde::de::DeserializeOwned;
 /// The maximum size of one row in an answer. The server has a lower limit.
 const LINE_BYTES_MAX: usize = 64 << 20;
 
-pub struct Database {
+pub(super) struct Database {
     client: Client,
     pub service: String,
     authorization: Option<HeaderValue>,
 }
 
 /// The body of a response, with a JSON value on each line.
-pub struct Lines<'a> {
+pub(super) struct Lines<'a> {
     database: &'a Database,
     body: Incoming,
     /// What has arrived after the last line.
@@ -34,13 +34,17 @@ pub struct Lines<'a> {
 
 /// An error of the server or of a statement.
 #[derive(Debug, Deserialize)]
-pub struct Refusal {
+pub(super) struct Refusal {
     pub message: String,
     pub code: Option<String>,
 }
 
 impl Database {
-    pub fn new(client: Client, service: String, token: Option<&str>) -> anyhow::Result<Database> {
+    pub(super) fn new(
+        client: Client,
+        service: String,
+        token: Option<&str>,
+    ) -> anyhow::Result<Database> {
         let token = token.map(str::trim).filter(|token| !token.is_empty());
         let header = token.map(|token| HeaderValue::try_from(format!("Bearer {token}")));
         let authorization = header.transpose().context("the token must be one line")?;
@@ -52,7 +56,7 @@ impl Database {
     }
 
     /// Fails unless the status is a success.
-    pub async fn send<B>(
+    pub(super) async fn send<B>(
         &self,
         method: Method,
         path: &str,
@@ -87,14 +91,14 @@ impl Database {
         }
     }
 
-    pub fn is_no_database(&self) -> anyhow::Error {
+    pub(super) fn is_no_database(&self) -> anyhow::Error {
         let service = &self.service;
         anyhow!("service {service} is not a database; choose one with the image sqlite")
     }
 }
 
 impl<'a> Lines<'a> {
-    pub fn new(database: &'a Database, response: Response<Incoming>) -> Lines<'a> {
+    pub(super) fn new(database: &'a Database, response: Response<Incoming>) -> Lines<'a> {
         Lines {
             database,
             body: response.into_body(),
@@ -103,7 +107,7 @@ impl<'a> Lines<'a> {
     }
 
     /// Returns `None` at the end of the body.
-    pub async fn next<T: DeserializeOwned>(&mut self) -> anyhow::Result<Option<T>> {
+    pub(super) async fn next<T: DeserializeOwned>(&mut self) -> anyhow::Result<Option<T>> {
         let (database, mut line) = (self.database, Vec::new());
 
         while line.len() <= LINE_BYTES_MAX {

@@ -12,7 +12,7 @@ const SQL_FILE_BYTES_MAX: u64 = 256 << 20;
 const DATABASE_MAGIC: &[u8] = b"SQLite format 3\0";
 
 /// Returns the name of the file for messages, and its text. The path `-` is standard input.
-pub fn read_sql(path: &Path) -> anyhow::Result<(String, String)> {
+pub(super) fn read_sql(path: &Path) -> anyhow::Result<(String, String)> {
     let is_standard = path == Path::new("-");
     let name = match is_standard {
         true => "standard input".to_owned(),
@@ -38,7 +38,7 @@ pub fn read_sql(path: &Path) -> anyhow::Result<(String, String)> {
 ///
 /// SQLite keeps them beside the target of a link. With `journal_mode=PERSIST`, it ends a transaction by
 /// writing zeros to the start of the journal.
-pub fn log_beside(database: &Path) -> Option<PathBuf> {
+pub(super) fn log_beside(database: &Path) -> Option<PathBuf> {
     let real = match database.is_symlink() {
         true => fs::canonicalize(database).ok(),
         false => None,

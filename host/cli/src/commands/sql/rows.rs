@@ -12,7 +12,7 @@ use crate::terminal::output::{self, say};
 const PENDING_BYTES: usize = 32 << 10;
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
-pub enum Format {
+pub(super) enum Format {
     /// Columns with headings, and one line for each row
     Table,
     /// One object on a line for each row, with exact values
@@ -22,13 +22,13 @@ pub enum Format {
 }
 
 #[derive(Clone, Copy)]
-pub enum Shape {
+pub(super) enum Shape {
     Rows(Format),
     /// Each value as it is, with a semicolon.
     Statements,
 }
 
-pub struct Printer {
+pub(super) struct Printer {
     shape: Shape,
     names: Vec<String>,
     table_rows: Vec<Vec<String>>,
@@ -37,12 +37,12 @@ pub struct Printer {
 }
 
 #[derive(Deserialize)]
-pub struct Column {
+pub(super) struct Column {
     name: Option<String>,
 }
 
 #[derive(Deserialize)]
-pub struct Cell {
+pub(super) struct Cell {
     r#type: String,
     /// Unparsed, because infinity is `1e999`.
     value: Option<Box<RawValue>>,
@@ -50,7 +50,7 @@ pub struct Cell {
 }
 
 impl Printer {
-    pub fn new(shape: Shape, columns: Vec<Column>) -> Printer {
+    pub(super) fn new(shape: Shape, columns: Vec<Column>) -> Printer {
         let names = columns.into_iter().map(|column| column.name);
         Printer {
             shape,
@@ -61,7 +61,7 @@ impl Printer {
         }
     }
 
-    pub fn row(&mut self, row: &[Cell]) -> anyhow::Result<()> {
+    pub(super) fn row(&mut self, row: &[Cell]) -> anyhow::Result<()> {
         let is_first = !std::mem::replace(&mut self.has_rows, true);
         let line = match self.shape {
             Shape::Rows(Format::Table) => {
@@ -92,7 +92,7 @@ impl Printer {
         Ok(())
     }
 
-    pub fn finish(self) -> anyhow::Result<()> {
+    pub(super) fn finish(self) -> anyhow::Result<()> {
         if matches!(self.shape, Shape::Rows(Format::Table)) && !self.names.is_empty() {
             let names = Vec::from_iter(self.names.iter().map(String::as_str));
             say!("{}", table(&names, self.table_rows));

@@ -16,7 +16,7 @@ use super::statements::{Statement, split};
 const BATCH_STATEMENTS_MAX: usize = 200;
 const BATCH_BYTES: usize = 1 << 20;
 
-pub struct Session<'a> {
+pub(super) struct Session<'a> {
     database: &'a Database,
     /// Names the stream in the next request.
     baton: Option<String>,
@@ -42,7 +42,7 @@ struct Entry {
 }
 
 impl<'a> Session<'a> {
-    pub fn new(database: &'a Database) -> Session<'a> {
+    pub(super) fn new(database: &'a Database) -> Session<'a> {
         Session {
             database,
             baton: None,
@@ -51,12 +51,12 @@ impl<'a> Session<'a> {
         }
     }
 
-    pub fn is_in_transaction(&self) -> bool {
+    pub(super) fn is_in_transaction(&self) -> bool {
         self.is_in_transaction
     }
 
     /// Runs statements until one fails, and prints their rows.
-    pub async fn run(&mut self, text: &str, shape: Shape) -> anyhow::Result<()> {
+    pub(super) async fn run(&mut self, text: &str, shape: Shape) -> anyhow::Result<()> {
         let statements = split(text);
         statements.iter().try_for_each(Statement::check)?;
 
@@ -83,7 +83,7 @@ impl<'a> Session<'a> {
     }
 
     /// Rolls an open transaction back.
-    pub async fn close(&mut self) -> anyhow::Result<()> {
+    pub(super) async fn close(&mut self) -> anyhow::Result<()> {
         if let Some(baton) = self.baton.take() {
             let body = body(&json!({"baton": baton, "requests": [{"type": "close"}]}));
             self.database

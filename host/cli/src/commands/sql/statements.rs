@@ -1,4 +1,5 @@
 //! Splits a text into SQL statements, with the same tokens as the job for migrations.
+#[expect(unreachable_pub, reason = "the file belongs to a guest")]
 #[path = "../../../../../guests/sqlite/migrate/src/tokens.rs"]
 mod tokens;
 
@@ -6,7 +7,7 @@ use anyhow::bail;
 use tokens::{begins_with, first_token, is_blank, is_inside_trigger};
 
 #[derive(Debug, PartialEq, Eq)]
-pub struct Statement<'a> {
+pub(super) struct Statement<'a> {
     pub line: usize,
     /// With its semicolon, unless it ends with the text.
     pub sql: &'a str,
@@ -15,7 +16,7 @@ pub struct Statement<'a> {
 
 impl Statement<'_> {
     /// Refuses what only `sqlite3` can run, so that a file does not stop halfway.
-    pub fn check(&self) -> anyhow::Result<()> {
+    pub(super) fn check(&self) -> anyhow::Result<()> {
         let (line, mut rest, mut words) = (self.line, self.sql, Vec::new());
         while words.len() < 3 && !rest.is_empty() {
             let token = first_token(rest);
@@ -39,7 +40,7 @@ impl Statement<'_> {
     }
 }
 
-pub fn split(text: &str) -> Vec<Statement<'_>> {
+pub(super) fn split(text: &str) -> Vec<Statement<'_>> {
     let (mut statements, mut tokens) = (Vec::new(), Vec::new());
     let (mut position, mut line) = (0, 1);
     let (mut start, mut first_line) = (0, 1);
@@ -70,7 +71,7 @@ pub fn split(text: &str) -> Vec<Statement<'_>> {
 }
 
 /// Whether a prompt need not wait for another line.
-pub fn is_complete(text: &str) -> bool {
+pub(super) fn is_complete(text: &str) -> bool {
     split(text).last().is_none_or(|last| last.is_complete)
 }
 

@@ -23,7 +23,7 @@ const MEDIA_TYPE: &str = "application/vnd.sqlite3";
 const PIECE_BYTES: usize = 256 << 10;
 
 /// An existing file is replaced only by a complete one.
-pub async fn export(database: &Database, path: &Path) -> anyhow::Result<()> {
+pub(super) async fn export(database: &Database, path: &Path) -> anyhow::Result<()> {
     let place = match path == Path::new("-") {
         true if output::is_terminal() => bail!("a database is not for a terminal; name a file"),
         true => Place::Standard,
@@ -64,7 +64,7 @@ pub async fn export(database: &Database, path: &Path) -> anyhow::Result<()> {
     }
 }
 
-pub async fn import(database: &Database, path: &Path) -> anyhow::Result<()> {
+pub(super) async fn import(database: &Database, path: &Path) -> anyhow::Result<()> {
     let shown = path.display();
     if let Some(log) = log_beside(path) {
         bail!(

@@ -12,7 +12,7 @@ use crate::terminal::output::say;
     after_help = "A deployment of 'deploy' or 'stack rollback' is taken back. If that is stuck too, cancel
 it again. One of 'stack deploy' stops where it is."
 )]
-pub struct Cancel {
+pub(crate) struct Cancel {
     /// Exit immediately instead of waiting until the deployment is taken back
     #[arg(short, long)]
     detach: bool,
@@ -22,7 +22,7 @@ pub struct Cancel {
 }
 
 impl Cancel {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let stack = &self.stack;
         deployment::history(client, stack).await?;
         let mut cancelled = client.cancel_deployment(stack).await?;

@@ -27,7 +27,7 @@ use crate::terminal::output::{print_error, say, warn};
 #[command(after_help = "Examples:
   minicloud stack deploy -c compose.yml shop
   minicloud stack deploy -c compose.yml -c production.yml --prune shop")]
-pub struct Deploy {
+pub(crate) struct Deploy {
     /// Path to a compose file, or '-' for standard input; can be repeated, later files override
     /// earlier ones
     #[arg(short, long, value_name = "FILE", required = true)]
@@ -57,7 +57,7 @@ pub struct Deploy {
 }
 
 impl Deploy {
-    pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
+    pub(crate) fn run(self, choice: &Choice) -> anyhow::Result<()> {
         let args = ProjectArgs {
             file: self.compose_file.clone(),
             options: ProjectOptions {

@@ -14,7 +14,7 @@ use crate::terminal::output::say;
   minicloud stack diff shop       # what the next deployment would undo
   minicloud stack diff shop 7     # what deployment 7 has changed
   minicloud stack diff shop 5 7")]
-pub struct Diff {
+pub(crate) struct Diff {
     /// Output format
     #[arg(long, value_enum, default_value = "text")]
     format: TextOrJson,
@@ -27,7 +27,7 @@ pub struct Diff {
 }
 
 impl Diff {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         // An old cluster would only say that it does not know the path.
         deployment::history(client, &self.stack).await?;
         let (to, from) = (

@@ -27,7 +27,7 @@ const CHANGED_CHARS_MAX: usize = 60;
 #[command(after_help = "Examples:
   minicloud stack history shop
   minicloud stack history shop 7   # images, errors and log of deployment 7")]
-pub struct History {
+pub(crate) struct History {
     /// Output format
     #[arg(long, value_enum, default_value = "text")]
     format: TextOrJson,
@@ -39,7 +39,7 @@ pub struct History {
 }
 
 impl History {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let stack = &self.stack;
         let history = deployment::history(client, stack).await?;
         if history.is_empty() && services(client, stack).await?.is_empty() {

@@ -12,7 +12,7 @@ use crate::format::template::{self, Column, Field};
 use crate::terminal::output::say;
 
 #[derive(Args, Debug)]
-pub struct Ls {
+pub(crate) struct Ls {
     #[arg(long, default_value = "table", hide_possible_values = true, help = FORMAT_HELP)]
     format: Format,
     /// Print only names
@@ -34,7 +34,7 @@ impl template::Row for Row {
 }
 
 impl Ls {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let mut stacks: BTreeMap<String, usize> = BTreeMap::new();
         for service in client.services().await? {
             if let Some(name) = service.labels.get(NAMESPACE) {

@@ -13,14 +13,14 @@ use crate::rollout::progress;
 use crate::terminal::output::say;
 
 #[derive(Args, Debug)]
-pub struct Rm {
+pub(crate) struct Rm {
     /// Names of stacks
     #[arg(required = true, value_name = "STACK")]
     stacks: Vec<String>,
 }
 
 impl Rm {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         each(&self.stacks, async |stack| remove(client, stack).await).await
     }
 }

@@ -13,7 +13,7 @@ use crate::terminal::output::{say, warn};
   minicloud stack rollback shop 7
 
 Volumes keep their data, and no job runs. Services that were added later are removed.")]
-pub struct Rollback {
+pub(crate) struct Rollback {
     /// Exit immediately instead of waiting for the result
     #[arg(short, long)]
     detach: bool,
@@ -30,7 +30,7 @@ pub struct Rollback {
 
 impl Rollback {
     /// It does not wait for another deployment, because that one would change what "the one before" means.
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let stack = &self.stack;
         deployment::history(client, stack).await?;
 

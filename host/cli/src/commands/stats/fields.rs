@@ -46,11 +46,11 @@ fn or_unknown(value: Option<impl ToString>) -> Field {
     value.map_or_else(|| UNKNOWN.into(), Field::text)
 }
 
-pub fn percent(value: Option<f64>) -> Field {
+pub(super) fn percent(value: Option<f64>) -> Field {
     or_unknown(value.map(|value| format!("{value:.2}%")))
 }
 
-pub fn memory(used_bytes: Option<u64>, limit_bytes: u64) -> Field {
+pub(super) fn memory(used_bytes: Option<u64>, limit_bytes: u64) -> Field {
     let used = used_bytes.map_or_else(|| UNKNOWN.to_owned(), binary_size);
     format!("{used} / {}", binary_size(limit_bytes)).into()
 }

@@ -17,7 +17,7 @@ use crate::terminal::screen::{Screen, keys};
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// The content of the screen.
-pub trait View {
+pub(super) trait View {
     /// The lines for a sample.
     fn lines(&self, sample: &Sample) -> Vec<String>;
 
@@ -26,7 +26,7 @@ pub trait View {
 }
 
 /// Shows `view` until the user closes it. The last sample then stays on the terminal.
-pub async fn show(mut sampler: Sampler, mut view: impl View) -> anyhow::Result<()> {
+pub(super) async fn show(mut sampler: Sampler, mut view: impl View) -> anyhow::Result<()> {
     // If the first request fails, for example because of a wrong name, report the error directly.
     let mut sample = sampler.next().await?;
 
@@ -116,7 +116,7 @@ fn colours_wanted() -> bool {
 }
 
 /// A line for each node that has not answered.
-pub fn unavailable_nodes(sample: &Sample) -> Vec<String> {
+pub(super) fn unavailable_nodes(sample: &Sample) -> Vec<String> {
     let mut lines = Vec::new();
     for node in &sample.now.nodes {
         if node.usage.is_some() {

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 /// Rates of a task, or the sums for several tasks.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
-pub struct Rates {
+pub(super) struct Rates {
     /// In percent of one core.
     pub cpu_percent: f64,
     pub requests_per_second: f64,
@@ -16,7 +16,7 @@ pub struct Rates {
 
 impl Rates {
     /// The rates since the previous sample, or since the start of the task if there is none.
-    pub fn of_task(before: Option<&TaskUsage>, now: &TaskUsage) -> Rates {
+    pub(super) fn of_task(before: Option<&TaskUsage>, now: &TaskUsage) -> Rates {
         // If the uptime has decreased, the task was restarted and its counters began at zero.
         let before = before
             .filter(|before| before.uptime_us <= now.uptime_us)
@@ -47,7 +47,7 @@ impl std::iter::Sum for Rates {
 }
 
 /// CPU usage of the process of a node, in percent of one core.
-pub fn cpu_percent_of_node(before: Option<&NodeUsage>, now: &NodeUsage) -> f64 {
+pub(super) fn cpu_percent_of_node(before: Option<&NodeUsage>, now: &NodeUsage) -> f64 {
     let before = before
         .filter(|before| before.uptime_us <= now.uptime_us)
         .copied()

@@ -15,7 +15,7 @@ const INTERVAL: Duration = Duration::from_secs(1);
 
 /// The statistics of two consecutive requests.
 #[derive(Clone, Debug, Default)]
-pub struct Sample {
+pub(super) struct Sample {
     pub now: Stats,
     /// `None` for the first request, which has no rates.
     pub before: Option<Stats>,
@@ -24,14 +24,14 @@ pub struct Sample {
 impl Sample {
     /// The rates of a task. `None` for the first request, or if the node of the task has not
     /// answered.
-    pub fn rates(&self, task: &TaskUsageLine) -> Option<Rates> {
+    pub(super) fn rates(&self, task: &TaskUsageLine) -> Option<Rates> {
         let before = self.before.as_ref()?;
         let now = task.usage.as_ref()?;
         Some(Rates::of_task(usage_of(before, task.id), now))
     }
 
     /// The CPU usage of a node in percent of one core.
-    pub fn cpu_percent(&self, node: NodeId) -> Option<f64> {
+    pub(super) fn cpu_percent(&self, node: NodeId) -> Option<f64> {
         let usage = |stats: &Stats| {
             let node = stats.nodes.iter().find(|other| other.id == node)?;
             node.usage
@@ -51,7 +51,7 @@ fn usage_of(stats: &Stats, task: TaskId) -> Option<&TaskUsage> {
         .as_ref()
 }
 
-pub struct Sampler {
+pub(super) struct Sampler {
     client: Client,
     names: Vec<String>,
     before: Option<Stats>,
@@ -60,7 +60,7 @@ pub struct Sampler {
 
 impl Sampler {
     /// Samples the services and tasks with these names, or all if there are none.
-    pub fn new(client: &Client, names: &[String]) -> Sampler {
+    pub(super) fn new(client: &Client, names: &[String]) -> Sampler {
         let mut interval = interval(INTERVAL);
         interval.set_missed_tick_behavior(MissedTickBehavior::Delay);
         Sampler {
@@ -72,7 +72,7 @@ impl Sampler {
     }
 
     /// The next sample, one second after the previous one.
-    pub async fn next(&mut self) -> Result<Sample, ClientError> {
+    pub(super) async fn next(&mut self) -> Result<Sample, ClientError> {
         self.interval.tick().await;
         let now = self.client.stats(&self.names).await?;
         let before = self.before.replace(now.clone());
@@ -80,7 +80,7 @@ impl Sampler {
     }
 
     /// Takes a single sample that has rates, which takes one second.
-    pub async fn measure_once(mut self) -> Result<Sample, ClientError> {
+    pub(super) async fn measure_once(mut self) -> Result<Sample, ClientError> {
         self.next().await?;
         self.next().await
     }
@@ -88,7 +88,7 @@ impl Sampler {
 
 /// A node for the tests of the tables.
 #[cfg(test)]
-pub fn node(
+pub(super) fn node(
     id: u64,
     hostname: &str,
     usage: Option<minicloud_client::types::NodeUsage>,

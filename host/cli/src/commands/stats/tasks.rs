@@ -34,11 +34,11 @@ const REMOVABLE: [&str; 9] = [
     "MEM USAGE / LIMIT",
 ];
 /// Shown in place of an unknown value.
-pub const UNKNOWN: &str = "--";
+pub(super) const UNKNOWN: &str = "--";
 
 /// The statistics of one task. The JSON keys are stable.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct Row {
+pub(super) struct Row {
     pub id: TaskId,
     pub name: String,
     pub node: String,
@@ -52,7 +52,7 @@ pub struct Row {
 }
 
 impl Row {
-    pub fn memory_percent(&self) -> Option<f64> {
+    pub(super) fn memory_percent(&self) -> Option<f64> {
         let used = self.usage?.memory_bytes as f64;
         (self.memory_limit_bytes > 0).then(|| used * 100.0 / self.memory_limit_bytes as f64)
     }
@@ -94,7 +94,7 @@ fn in_and_out(received_bytes: u64, sent_bytes: u64) -> String {
     )
 }
 
-pub fn rows(sample: &Sample) -> Vec<Row> {
+pub(super) fn rows(sample: &Sample) -> Vec<Row> {
     let row = |task: &minicloud_client::types::TaskUsageLine| Row {
         id: task.id,
         name: task.name.clone(),
@@ -109,7 +109,7 @@ pub fn rows(sample: &Sample) -> Vec<Row> {
 
 /// A table with lines of at most `width` characters. If it is too wide, the column `important` is
 /// left out last.
-pub fn table(rows: &[Row], important: &str, width: usize) -> String {
+pub(super) fn table(rows: &[Row], important: &str, width: usize) -> String {
     let mut removable = REMOVABLE;
     // The sort is stable, so the other columns keep their order.
     removable.sort_by_key(|name| *name == important);
@@ -118,7 +118,7 @@ pub fn table(rows: &[Row], important: &str, width: usize) -> String {
     render::fitted(COLUMNS, cells, removable, width)
 }
 
-pub fn percent(value: f64) -> String {
+pub(super) fn percent(value: f64) -> String {
     format!("{value:.1}%")
 }
 

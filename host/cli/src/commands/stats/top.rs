@@ -37,7 +37,7 @@ Examples:
   minicloud top --sort memory --node node2
   minicloud top --no-stream              print once, for scripts"
 )]
-pub struct Top {
+pub(crate) struct Top {
     /// Show only this node and its tasks; can be repeated
     #[arg(long = "node", value_name = "NODE")]
     nodes: Vec<String>,
@@ -53,7 +53,7 @@ pub struct Top {
 }
 
 impl Top {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let sampler = Sampler::new(client, &[]);
         let view = Nodes {
             only: self.node_ids(client).await?,

@@ -16,7 +16,7 @@ use crate::terminal::output::{say, warn};
   minicloud user conflicts --accept   if the column STACK is right
 
 To settle one conflict, use 'minicloud user assign'.")]
-pub struct Conflicts {
+pub(crate) struct Conflicts {
     /// Leave each object in its stack, and list only those that have none
     #[arg(long)]
     accept: bool,
@@ -30,7 +30,7 @@ pub struct Conflicts {
   minicloud user assign shop secret payment_key mail_key
   minicloud user assign shop stack shop_2     to the deployers of shop
   minicloud user assign shop_2 stack shop_2   take it from them again")]
-pub struct Assign {
+pub(crate) struct Assign {
     /// Name of the stack
     stack: String,
     /// Kind of the objects
@@ -42,7 +42,7 @@ pub struct Assign {
 }
 
 impl Conflicts {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         if self.accept {
             // An invalid flag must not leave the change made.
             self.listing.check::<StackConflict>()?;
@@ -60,7 +60,7 @@ impl Conflicts {
 }
 
 impl Assign {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let mut request = AssignObjects::default();
         (request.stack, request.kind, request.names) = (self.stack, self.kind, self.names);
         warn(&client.assign_objects(&request).await?.warnings);

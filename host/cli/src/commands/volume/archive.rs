@@ -35,7 +35,7 @@ Examples:
   minicloud volume export -o data.tar.gz data
   minicloud volume export data@before-migration | tar t"
 )]
-pub struct Export {
+pub(crate) struct Export {
     /// Write to this file instead of standard output; compressed if it ends with .gz or .tgz
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
@@ -51,7 +51,7 @@ Examples:
   minicloud volume import data data.tar.gz
   tar c -C public . | minicloud volume import site -"
 )]
-pub struct Import {
+pub(crate) struct Import {
     /// Name or ID of the volume
     volume: String,
     /// Tar archive, which may be compressed with gzip; '-' is standard input
@@ -60,14 +60,14 @@ pub struct Import {
 }
 
 /// Sends what is written to it. Fails when the request has ended.
-pub struct Pieces(mpsc::Sender<io::Result<Bytes>>);
+pub(super) struct Pieces(mpsc::Sender<io::Result<Bytes>>);
 
 /// Decompresses the members of a gzip file. Unlike the decoder of `flate2`, it skips the zeros with which
 /// bsdtar fills its last block in a pipe. It is `None` at the end.
 struct Gzip<R>(Option<GzDecoder<R>>);
 
 impl Export {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let request = ExportVolume::default();
         let Some(path) = self.output.filter(|path| path != Path::new("-")) else {
             return print(client, &self.volume, &request).await;
@@ -90,7 +90,11 @@ impl Export {
 }
 
 /// Writes an archive to standard output.
-pub async fn print(client: &Client, volume: &str, request: &ExportVolume) -> anyhow::Result<()> {
+pub(super) async fn print(
+    client: &Client,
+    volume: &str,
+    request: &ExportVolume,
+) -> anyhow::Result<()> {
     if output::is_terminal() {
         bail!("an archive is not for a terminal; redirect the output, or name a file");
     }
@@ -124,7 +128,7 @@ async fn save(
 }
 
 impl Import {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let imported = import(client, (&self.volume, ""), &self.file).await?;
         let noun = if imported.entries == 1 {
             "entry"
@@ -141,7 +145,7 @@ impl Import {
 }
 
 /// Unpacks the archive in a file or on standard input into a folder of a volume.
-pub async fn import(
+pub(super) async fn import(
     client: &Client,
     target: (&str, &str),
     file: &Path,
@@ -182,7 +186,7 @@ fn decompressed(mut input: impl Read + 'static) -> io::Result<Box<dyn BufRead>> 
 }
 
 /// Imports the archive that `write` produces on a thread of its own.
-pub async fn upload(
+pub(super) async fn upload(
     client: &Client,
     (volume, path): (&str, &str),
     write: impl FnOnce(&mut BufWriter<Pieces>) -> anyhow::Result<()> + Send + 'static,

@@ -23,7 +23,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 const OLD_CLUSTER: &str = "--backup-interval, and --take-over without --backup, need version 0.5; upgrade the cluster first";
 
 #[derive(Args, Debug)]
-pub struct BackupFlags {
+pub(super) struct BackupFlags {
     /// Upload all changes, encrypted, to s3://BUCKET/PATH; or none
     #[arg(long, value_name = "URL")]
     backup: Option<String>,
@@ -41,7 +41,7 @@ pub struct BackupFlags {
 }
 
 #[derive(Subcommand)]
-pub enum Backup {
+pub(crate) enum Backup {
     /// Restore the backup of a volume from the bucket alone, and compare it with the volume
     Verify(Verify),
 }
@@ -54,7 +54,7 @@ meanwhile, and its node needs room for a copy of the data. The exit code is 1 un
 Example:
   minicloud volume backup verify data"
 )]
-pub struct Verify {
+pub(crate) struct Verify {
     #[command(flatten)]
     passphrase: PassphraseArgs,
     /// Output format
@@ -65,7 +65,7 @@ pub struct Verify {
 }
 
 impl BackupFlags {
-    pub fn is_empty(&self) -> bool {
+    pub(super) fn is_empty(&self) -> bool {
         self.backup.is_none() && !self.has_settings()
     }
 
@@ -73,7 +73,7 @@ impl BackupFlags {
         self.backup_retention.is_some() || self.backup_interval.is_some() || self.take_over
     }
 
-    pub async fn apply(&self, client: &Client, name: &str) -> anyhow::Result<()> {
+    pub(super) async fn apply(&self, client: &Client, name: &str) -> anyhow::Result<()> {
         let mut request = SetVolumeBackup {
             retention_ms: self.backup_retention,
             interval_ms: self.backup_interval,
@@ -151,7 +151,7 @@ async fn first_problem(client: &Client, name: &str) -> Option<String> {
 }
 
 impl Verify {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let version = client.version().await?.version;
         if ClusterVersion::of_program(&version) < Some(ClusterVersion::V0_5) {
             bail!("this command needs version 0.5, but the node has {version}; upgrade it first");

@@ -12,7 +12,7 @@ use crate::format::render::{one_line, print_json, table};
 use crate::terminal::output::{say, warn};
 
 #[derive(Args, Debug)]
-pub struct CopyFlags {
+pub(super) struct CopyFlags {
     /// Number of nodes that keep the data
     #[arg(long, value_name = "N", value_parser = parse::number::<u32>)]
     copies: Option<u32>,
@@ -28,7 +28,7 @@ pub struct CopyFlags {
 #[command(after_help = "Examples:
   minicloud volume update --copies 3 --spread node.labels.zone data
   minicloud volume update --backup s3://backups/data --backup-retention 30d data")]
-pub struct Update {
+pub(crate) struct Update {
     #[command(flatten)]
     copies: CopyFlags,
     #[command(flatten)]
@@ -44,7 +44,7 @@ pub struct Update {
 Example:
   minicloud volume recover --accept-data-loss data"
 )]
-pub struct Recover {
+pub(crate) struct Recover {
     /// Give up the changes that the copy lacks
     #[arg(long)]
     accept_data_loss: bool,
@@ -62,7 +62,7 @@ pub struct Recover {
 Example:
   minicloud volume verify data"
 )]
-pub struct Verify {
+pub(crate) struct Verify {
     /// Node whose copy is right where no majority exists, as with two copies
     #[arg(long, value_name = "NODE")]
     trust: Option<String>,
@@ -74,8 +74,8 @@ pub struct Verify {
 }
 
 impl CopyFlags {
-    pub fn change(self) -> CopiesChange {
-        let mut change = CopiesChange {
+    pub(super) fn change(self) -> CopiesChange {
+        CopiesChange {
             copies: self.copies,
             min_copies: self.min_copies,
             spread: self.spread,
@@ -84,7 +84,7 @@ impl CopyFlags {
 }
 
 impl Update {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let change = self.copies.change();
         if change.is_empty() && self.backup.is_empty() {
             bail!("nothing to change; see 'minicloud volume update --help'");
@@ -100,11 +100,10 @@ impl Update {
 }
 
 impl Recover {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
-        let mut request = RecoverVolume {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
+        let request = RecoverVolume {
             accept_data_loss: self.accept_data_loss,
             node: self.node,
-            ..RecoverVolume::default()
         };
 
         warn(
@@ -119,11 +118,8 @@ impl Recover {
 }
 
 impl Verify {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
-        let mut request = VerifyVolume {
-            trust: self.trust,
-            ..VerifyVolume::default()
-        };
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
+        let request = VerifyVolume { trust: self.trust };
         let result = client.verify_volume(&self.volume, &request).await?;
         if self.format == "json" {
             print_json(&result)?;

@@ -28,7 +28,7 @@ Examples:
   minicloud volume cp ./public/. site:/
   minicloud volume cp data:/app.db .
   minicloud volume cp data@before-migration:/app.db old.db")]
-pub struct Cp {
+pub(crate) struct Cp {
     /// Local path, or VOLUME:PATH
     source: String,
     /// VOLUME:PATH, or local path
@@ -39,7 +39,7 @@ pub struct Cp {
 struct Exactly(io::Take<fs::File>);
 
 impl Cp {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         match (in_volume(&self.source), in_volume(&self.destination)) {
             (None, Some(target)) if self.source == "-" => {
                 archive::import(client, target, Path::new("-"))

@@ -17,14 +17,18 @@ const HEADER: &[u8; 16] = b"SQLite format 3\0";
 /// No file can have a longer name.
 const FILE_NAME_BYTES: usize = 255;
 
-pub fn check_local_file(path: &Path) -> anyhow::Result<()> {
+pub(super) fn check_local_file(path: &Path) -> anyhow::Result<()> {
     match logs_of(path).find(|log| has_content(log)) {
         Some(log) => refuse(&log.display().to_string()),
         None => Ok(()),
     }
 }
 
-pub async fn check_file_of_volume(client: &Client, volume: &str, path: &str) -> anyhow::Result<()> {
+pub(super) async fn check_file_of_volume(
+    client: &Client,
+    volume: &str,
+    path: &str,
+) -> anyhow::Result<()> {
     for log in logs_of(Path::new(path)) {
         if has_content_in(client, volume, &log).await? {
             return refuse(&format!("{volume}:{}", log.display()));
@@ -35,7 +39,7 @@ pub async fn check_file_of_volume(client: &Client, volume: &str, path: &str) -> 
 
 /// Returns the logs in a volume whose databases a copy of `source` to `target` replaces, and which it does not replace itself.
 /// Fails if a running service may use such a database.
-pub async fn old_logs_in_volume(
+pub(super) async fn old_logs_in_volume(
     client: &Client,
     source: &Path,
     (volume, target): (&str, &Path),
@@ -79,7 +83,7 @@ async fn check_unused(client: &Client, volume: &str, name: &Path) -> anyhow::Res
 }
 
 /// Call this with the files that a copy has written below `folder`.
-pub fn remove_old_logs(folder: &Path, written: &BTreeSet<PathBuf>) -> io::Result<()> {
+pub(super) fn remove_old_logs(folder: &Path, written: &BTreeSet<PathBuf>) -> io::Result<()> {
     for name in written {
         for log in logs_of(name).filter(|log| !written.contains(log)) {
             if has_content(&folder.join(&log)) && is_database(&folder.join(name)) {
@@ -94,7 +98,7 @@ fn refuse(log: &str) -> anyhow::Result<()> {
     bail!("the database can be incomplete without {log}: copy its folder, which has both")
 }
 
-pub fn logs_of(path: &Path) -> impl Iterator<Item = PathBuf> + use<> {
+pub(super) fn logs_of(path: &Path) -> impl Iterator<Item = PathBuf> + use<> {
     let logs = SUFFIXES.map(|suffix| {
         let mut log = path.as_os_str().to_owned();
         log.push(suffix);

@@ -12,7 +12,7 @@ use crate::format::template::{Column, Field, Row};
 #[command(after_help = "Examples:
   minicloud volume files data
   minicloud volume files -r data@before-migration uploads")]
-pub struct Files {
+pub(crate) struct Files {
     /// Also list the content of folders
     #[arg(short, long)]
     recursive: bool,
@@ -25,7 +25,7 @@ pub struct Files {
 }
 
 impl Files {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let (volume, path) = match (self.volume.split_once(':'), &self.path) {
             (Some(both), None) => both,
             (_, path) => (self.volume.as_str(), path.as_deref().unwrap_or_default()),

@@ -19,14 +19,14 @@ use crate::terminal::output::{say, warn};
 const FORBIDDEN: u16 = 403;
 
 #[derive(Args, Debug)]
-pub struct Purge {
+pub(super) struct Purge {
     /// Delete the data at once, instead of keeping it for 'volume undelete'
     #[arg(long)]
     purge: bool,
 }
 
 #[derive(Args, Debug)]
-pub struct Rm {
+pub(crate) struct Rm {
     #[command(flatten)]
     purge: Purge,
     /// Names or IDs; with --purge, also of volumes that were removed earlier
@@ -35,7 +35,7 @@ pub struct Rm {
 }
 
 #[derive(Args, Debug)]
-pub struct Prune {
+pub(crate) struct Prune {
     /// Remove volumes that have a name; without it, nothing is removed
     #[arg(short, long)]
     all: bool,
@@ -54,7 +54,7 @@ pub struct Prune {
   minicloud volume undelete data
   minicloud volume undelete --force data      instead of today's volume 'data'
   minicloud volume undelete --name old data   beside it")]
-pub struct Undelete {
+pub(crate) struct Undelete {
     /// Give the volume another name
     #[arg(long)]
     name: Option<String>,
@@ -67,11 +67,8 @@ pub struct Undelete {
 
 impl Purge {
     /// Says what is kept.
-    pub async fn remove(&self, client: &Client, name: &str) -> Result<(), ClientError> {
-        let mut request = RemoveVolume {
-            purge: self.purge,
-            ..RemoveVolume::default()
-        };
+    pub(super) async fn remove(&self, client: &Client, name: &str) -> Result<(), ClientError> {
+        let request = RemoveVolume { purge: self.purge };
         let removed = client.remove_volume(name, &request).await?;
 
         warn(&removed.warnings);
@@ -83,7 +80,7 @@ impl Purge {
 }
 
 impl Rm {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         each(&self.names, async |name| {
             self.purge.remove(client, name).await?;
             say!("{name}");
@@ -94,7 +91,7 @@ impl Rm {
 }
 
 impl Prune {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         list::check(&self.filter, &["label"])?;
         if self.purge.purge && !self.force {
             bail!(
@@ -141,7 +138,7 @@ impl Prune {
 
 impl Undelete {
     /// The volume can also be on the stopped node of a compose project.
-    pub fn run(self, choice: &Choice) -> anyhow::Result<()> {
+    pub(crate) fn run(self, choice: &Choice) -> anyhow::Result<()> {
         let resting = Resting::find(choice)?;
         let of_projects = resting
             .iter()
@@ -183,7 +180,7 @@ impl Undelete {
     }
 }
 
-pub fn list_deleted(choice: &Choice, listing: &ListFlags) -> anyhow::Result<()> {
+pub(super) fn list_deleted(choice: &Choice, listing: &ListFlags) -> anyhow::Result<()> {
     let resting = Resting::find(choice)?;
     let (_, mut deleted) = block_on(deleted_on_running_node(choice, &resting))?;
     deleted.extend(resting.iter().flat_map(Resting::deleted).cloned());

@@ -25,7 +25,7 @@ Examples:
   minicloud volume restore --at 10m --from data earlier    into another volume
   minicloud volume restore --from s3://backups/data data   in a new cluster"
 )]
-pub struct Restore {
+pub(crate) struct Restore {
     /// Time in the backup: 10m (ago) or 2026-01-31T14:00:00Z [default: its end]
     #[arg(long, value_name = "TIME", value_parser = parse::since, conflicts_with = "snapshot")]
     at: Option<Since>,
@@ -47,7 +47,7 @@ pub struct Restore {
 }
 
 impl Restore {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let mut request = RestoreVolume::default();
         (request.force, request.purge) = (self.force, self.purge);
         request.at_ms = self.at.map(|at| Timestamp(at.at_ms(milliseconds_now())));

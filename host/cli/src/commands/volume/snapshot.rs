@@ -15,7 +15,7 @@ use crate::format::template::{Column, Field, Row};
 use crate::terminal::output::{say, warn};
 
 #[derive(Subcommand)]
-pub enum Snapshot {
+pub(crate) enum Snapshot {
     /// Take a snapshot of a volume, also while its task runs
     Create(Create),
     /// List snapshots
@@ -30,7 +30,7 @@ pub enum Snapshot {
 #[command(after_help = "Example:
   minicloud volume snapshot create data before-migration
   minicloud volume restore data@before-migration")]
-pub struct Create {
+pub(crate) struct Create {
     /// Number of nodes that keep the snapshot [default: as for the volume]
     #[arg(long, value_name = "N", value_parser = parse::number::<u32>)]
     copies: Option<u32>,
@@ -41,7 +41,7 @@ pub struct Create {
 }
 
 #[derive(Args, Debug)]
-pub struct Ls {
+pub(crate) struct Ls {
     #[command(flatten)]
     listing: ListFlags,
     /// Show only the snapshots of this volume
@@ -49,7 +49,7 @@ pub struct Ls {
 }
 
 #[derive(Args, Debug)]
-pub struct Rm {
+pub(crate) struct Rm {
     #[command(flatten)]
     purge: Purge,
     /// Snapshots, as VOLUME@NAME
@@ -61,7 +61,7 @@ pub struct Rm {
 #[command(after_help = "Examples:
   minicloud volume clone data trial
   minicloud volume clone --copies 1 data@before-migration trial")]
-pub struct CloneVolume {
+pub(crate) struct CloneVolume {
     /// Add a label to the new volume
     #[arg(short, long, value_name = "KEY=VALUE", value_parser = parse::key_value)]
     label: Vec<KeyValue>,
@@ -74,7 +74,7 @@ pub struct CloneVolume {
 }
 
 impl Snapshot {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         match self {
             Snapshot::Create(create) => create.run(client).await,
             Snapshot::Ls(ls) => ls.run(client).await,
@@ -130,7 +130,7 @@ async fn remove(client: &Client, name: &str, purge: &Purge) -> anyhow::Result<()
 }
 
 impl CloneVolume {
-    pub async fn run(self, client: &Client) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let mut request = CopyVolume::default();
         (request.name, request.replication) = (Some(self.name), self.copies.change());
         let labels = self.label.into_iter().map(|label| (label.key, label.value));

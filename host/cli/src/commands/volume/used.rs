@@ -10,7 +10,7 @@ use tokio::time::timeout;
 const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Returns the used bytes of the volumes whose nodes have reported them. A cluster before version 0.5 has none.
-pub async fn bytes(client: &Client) -> HashMap<VolumeId, u64> {
+pub(super) async fn bytes(client: &Client) -> HashMap<VolumeId, u64> {
     let Ok(Ok(overview)) = timeout(TIMEOUT, client.overview()).await else {
         return HashMap::new();
     };

@@ -8,7 +8,7 @@ use super::{Family, Machine, NODE_PORT, default_dns, literal};
 
 /// The addresses that the user has given.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Flags<'a> {
+pub(crate) struct Flags<'a> {
     pub advertise: Option<&'a str>,
     pub listen: Option<&'a str>,
     pub ingress: Option<IpAddr>,
@@ -17,7 +17,7 @@ pub struct Flags<'a> {
 
 impl Flags<'_> {
     /// Returns the addresses of a new node. `manager` is the one through which it joins.
-    pub fn for_new_node(
+    pub(crate) fn for_new_node(
         self,
         machine: &Machine,
         manager: Option<SocketAddr>,
@@ -46,7 +46,11 @@ impl Flags<'_> {
 
     /// Returns the addresses of an existing node after the change. An address without a flag changes
     /// together with one that it was equal to.
-    pub fn for_existing_node(self, machine: &Machine, old: Addresses) -> anyhow::Result<Addresses> {
+    pub(crate) fn for_existing_node(
+        self,
+        machine: &Machine,
+        old: Addresses,
+    ) -> anyhow::Result<Addresses> {
         let family = self.family().unwrap_or(Family::of(old.advertise.ip()));
         let was_advertised = old.listen.ip() == old.advertise.ip();
         let mut new = old;

@@ -6,7 +6,7 @@ use anyhow::Context;
 use minicloud_node_base::addresses::InterfaceAddress;
 
 /// The interfaces and the resolver of a machine.
-pub struct Machine {
+pub(crate) struct Machine {
     list: fn() -> io::Result<Vec<InterfaceAddress>>,
     can_bind: fn(IpAddr) -> bool,
     /// Resolves `HOST:PORT`.
@@ -14,7 +14,7 @@ pub struct Machine {
 }
 
 impl Machine {
-    pub const REAL: Machine = Machine {
+    pub(crate) const REAL: Machine = Machine {
         list: InterfaceAddress::list,
         can_bind: |ip| UdpSocket::bind((ip, 0)).is_ok(),
         resolve: |host| Ok(host.to_socket_addrs()?.collect()),
@@ -40,14 +40,14 @@ impl Machine {
 pub(super) mod fake {
     use super::*;
 
-    pub const OFFLINE: Machine = machine(|| interfaces(&[]));
-    pub const DUAL_STACK: Machine =
+    pub(crate) const OFFLINE: Machine = machine(|| interfaces(&[]));
+    pub(crate) const DUAL_STACK: Machine =
         machine(|| interfaces(&[("eth0", "fd00::1/64"), ("eth0", "10.0.0.1/24")]));
-    pub const TWO_NETWORKS: Machine =
+    pub(crate) const TWO_NETWORKS: Machine =
         machine(|| interfaces(&[("eth0", "10.0.0.1/24"), ("eth1", "10.1.0.1/24")]));
 
     /// It has a temporary address too, and has given itself an IPv4 address for lack of DHCP.
-    pub const IPV6_ONLY: Machine = machine(|| {
+    pub(crate) const IPV6_ONLY: Machine = machine(|| {
         let mut addresses = interfaces(&[
             ("eth0", "fd00::abcd/64"),
             ("eth0", "169.254.3.4/16"),

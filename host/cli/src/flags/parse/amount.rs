@@ -1,7 +1,7 @@
 //! Parses numbers of cores and ratios, such as `0.5`.
 
 /// Parses a number of CPU cores into thousandths of a core. 0 means no limit.
-pub fn cpu(text: &str) -> Result<u32, String> {
+pub(crate) fn cpu(text: &str) -> Result<u32, String> {
     let invalid = || format!("invalid number of cores '{text}': use for example 0.5 or 2");
     let cores = decimal(text).ok_or_else(invalid)?;
     let millis = (cores * 1000.0).round();
@@ -17,7 +17,7 @@ pub fn cpu(text: &str) -> Result<u32, String> {
 }
 
 /// Parses a ratio from 0 to 1 into thousandths.
-pub fn ratio(text: &str) -> Result<u32, String> {
+pub(crate) fn ratio(text: &str) -> Result<u32, String> {
     match decimal(text) {
         Some(ratio) if ratio <= 1.0 => Ok((ratio * 1000.0).round() as u32),
         _ => Err(format!(

@@ -5,7 +5,7 @@ use minicloud_client::types::FileUse;
 const EXAMPLE: &str = "password, or source=password,target=db-password,mode=0400";
 
 /// Parses the name of a secret or config, with an optional path in the task.
-pub fn file_use(text: &str) -> Result<FileUse, String> {
+pub(crate) fn file_use(text: &str) -> Result<FileUse, String> {
     if text.is_empty() {
         return Err(format!("the name is empty: use for example {EXAMPLE}"));
     }

@@ -4,7 +4,7 @@ use minicloud_core::spec::HealthProbe;
 use super::port_number;
 
 /// Parses a path that the task serves on its HTTP port or on another port.
-pub fn health_http(text: &str) -> Result<HealthProbe, String> {
+pub(crate) fn health_http(text: &str) -> Result<HealthProbe, String> {
     let invalid = || format!("invalid path '{text}': use for example /healthz or :8080/healthz");
     if text.starts_with('/') {
         return Ok(HealthProbe::Http {

@@ -9,13 +9,13 @@ use minicloud_node_base::text_file;
 
 /// A label.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct KeyValue {
+pub(crate) struct KeyValue {
     pub key: String,
     pub value: String,
 }
 
 /// Parses a label: `KEY=VALUE`, or `KEY` for an empty value.
-pub fn key_value(text: &str) -> Result<KeyValue, String> {
+pub(crate) fn key_value(text: &str) -> Result<KeyValue, String> {
     let (key, value) = text.split_once('=').unwrap_or((text, ""));
     if key.is_empty() {
         return Err(format!(
@@ -31,13 +31,13 @@ pub fn key_value(text: &str) -> Result<KeyValue, String> {
 /// An environment variable. Without a value, it gets the value from the environment of this
 /// command.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct EnvArg {
+pub(crate) struct EnvArg {
     pub key: String,
     pub value: Option<String>,
 }
 
 /// Parses an environment variable: `KEY=VALUE` or `KEY`.
-pub fn env(text: &str) -> Result<EnvArg, String> {
+pub(crate) fn env(text: &str) -> Result<EnvArg, String> {
     let (key, value) = match text.split_once('=') {
         Some((key, value)) => (key, Some(value.to_owned())),
         None => (text, None),
@@ -55,7 +55,7 @@ pub fn env(text: &str) -> Result<EnvArg, String> {
 
 /// Reads environment variables from a file with one variable on each line. Empty lines and lines
 /// that begin with `#` are ignored.
-pub fn env_file(path: &Path) -> anyhow::Result<Vec<EnvArg>> {
+pub(crate) fn env_file(path: &Path) -> anyhow::Result<Vec<EnvArg>> {
     let text = text_file::read(path).with_context(|| format!("--env-file {}", path.display()))?;
     let mut variables = Vec::new();
     for (number, line) in text.lines().enumerate() {
@@ -73,7 +73,7 @@ pub fn env_file(path: &Path) -> anyhow::Result<Vec<EnvArg>> {
 
 /// Resolves variables to their values. The last of several variables with the same name wins. A
 /// variable without a value gets it from `own`, or is left out if `own` does not have it.
-pub fn resolve_env(
+pub(crate) fn resolve_env(
     variables: impl IntoIterator<Item = EnvArg>,
     own: impl Fn(&str) -> Option<String>,
 ) -> BTreeMap<String, String> {
@@ -88,7 +88,7 @@ pub fn resolve_env(
 }
 
 /// Parses `SERVICE=REPLICAS`.
-pub fn scale(text: &str) -> Result<(String, u32), String> {
+pub(crate) fn scale(text: &str) -> Result<(String, u32), String> {
     let invalid = || format!("invalid value '{text}': use SERVICE=REPLICAS, for example worker=10");
     let (service, replicas) = text.split_once('=').ok_or_else(invalid)?;
     if service.is_empty() {

@@ -10,14 +10,14 @@ const TMPFS_EXAMPLE: &str = "type=tmpfs,target=/cache,tmpfs-size=64m";
 
 /// The value of `--mount`.
 #[derive(Clone, Debug, PartialEq)]
-pub enum AnyMount {
+pub(crate) enum AnyMount {
     Stored(Mount),
     /// A path in the task, and a size limit.
     Tmpfs(String, Option<u64>),
 }
 
 /// Adds the temporary folders to `change`, and returns the other mounts.
-pub fn split_mounts(all: Vec<AnyMount>, change: &mut ServiceChange) -> Vec<Mount> {
+pub(crate) fn split_mounts(all: Vec<AnyMount>, change: &mut ServiceChange) -> Vec<Mount> {
     let mut stored = Vec::new();
     for mount in all {
         match mount {
@@ -28,7 +28,7 @@ pub fn split_mounts(all: Vec<AnyMount>, change: &mut ServiceChange) -> Vec<Mount
     stored
 }
 
-pub fn any_mount(text: &str) -> Result<AnyMount, String> {
+pub(crate) fn any_mount(text: &str) -> Result<AnyMount, String> {
     let is_type = |field: &&str| field.trim_start() == "type=tmpfs";
     let (types, fields): (Vec<_>, Vec<_>) = text.split(',').partition(is_type);
     if types.is_empty() {

@@ -12,10 +12,10 @@ const ANY_PORT: RangeInclusive<u16> = 0..=0;
 
 /// The ports of one `--publish` flag. A range has several.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Ports(pub Vec<PublishedPort>);
+pub(crate) struct Ports(pub Vec<PublishedPort>);
 
 /// Parses a `--publish` flag in its short or long form.
-pub fn publish(text: &str) -> Result<Ports, String> {
+pub(crate) fn publish(text: &str) -> Result<Ports, String> {
     if text.contains('=') {
         long(text)
     } else {
@@ -24,7 +24,7 @@ pub fn publish(text: &str) -> Result<Ports, String> {
 }
 
 /// Parses a `--publish-rm` flag: the target port alone, or the whole value of the `--publish` flag.
-pub fn target_port(text: &str) -> Result<u16, String> {
+pub(crate) fn target_port(text: &str) -> Result<u16, String> {
     let invalid = || format!("invalid target port '{text}': use for example 80");
     let (port, protocol) = text.split_once('/').unwrap_or((text, "tcp"));
     parse_protocol(protocol).ok_or_else(invalid)?;

@@ -5,7 +5,7 @@ use super::duration_ms;
 
 /// A point in time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Since {
+pub(crate) enum Since {
     /// Milliseconds since the Unix epoch.
     At(u64),
     /// Milliseconds before now.
@@ -14,7 +14,7 @@ pub enum Since {
 
 impl Since {
     /// The time in milliseconds since the Unix epoch.
-    pub fn at_ms(self, now_ms: u64) -> u64 {
+    pub(crate) fn at_ms(self, now_ms: u64) -> u64 {
         match self {
             Since::At(at) => at,
             Since::Ago(ago) => now_ms.saturating_sub(ago),
@@ -23,7 +23,7 @@ impl Since {
 }
 
 /// Parses a point in time. A time without a UTC offset is in the local time zone.
-pub fn since(text: &str) -> Result<Since, String> {
+pub(crate) fn since(text: &str) -> Result<Since, String> {
     let invalid = || format!("invalid time '{text}': use for example 10m or 2026-01-31T14:00:00Z");
 
     if let Ok(seconds) = text.parse::<f64>() {

@@ -8,7 +8,7 @@ use clap::builder::{OsStringValueParser, TypedValueParser};
 const MARKS: [&[u8]; 3] = [b"\xef\xbb\xbf", b"\xff\xfe", b"\xfe\xff"];
 
 /// Removes a byte order mark and line breaks. The node checks the rest.
-pub fn token() -> impl TypedValueParser<Value = String> {
+pub(crate) fn token() -> impl TypedValueParser<Value = String> {
     OsStringValueParser::new().map(clean)
 }
 

@@ -3,9 +3,9 @@ use minicloud_core::limits::WEIGHT_MAX;
 
 /// A percentage, or `none`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Weight(pub Option<u8>);
+pub(crate) struct Weight(pub Option<u8>);
 
-pub fn weight(text: &str) -> Result<Weight, String> {
+pub(crate) fn weight(text: &str) -> Result<Weight, String> {
     match text.strip_suffix('%').unwrap_or(text).parse() {
         Ok(percent @ ..=WEIGHT_MAX) => Ok(Weight(Some(percent))),
         _ if text == "none" => Ok(Weight(None)),

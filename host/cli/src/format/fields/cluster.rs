@@ -94,7 +94,7 @@ impl Object for With<Info, Option<NodeDescription>> {
 }
 
 /// `info` on a machine without a node. Scripts check this before they create a cluster.
-pub fn inactive_info() -> Record {
+pub(crate) fn inactive_info() -> Record {
     info(None, None)
 }
 

@@ -72,7 +72,7 @@ impl Object for NetworkDetail {
 
 /// A row of `volume ls`.
 #[derive(Serialize)]
-pub struct ListedVolume {
+pub(crate) struct ListedVolume {
     #[serde(flatten)]
     pub summary: VolumeSummary,
     /// `None` if its node has not reported it.

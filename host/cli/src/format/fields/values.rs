@@ -7,29 +7,29 @@ use crate::format::render::iso_time;
 use crate::format::template::Field;
 
 /// The name that a value of an enum has in JSON, such as `on-failure`.
-pub fn variant(value: impl Serialize) -> Field {
+pub(crate) fn variant(value: impl Serialize) -> Field {
     let json = serde_json::to_value(value).unwrap_or_default();
     json.as_str().into()
 }
 
 /// The text of a value, or an empty one.
-pub fn or_empty(value: Option<impl ToString>) -> Field {
+pub(crate) fn or_empty(value: Option<impl ToString>) -> Field {
     value.map_or_else(|| "".into(), Field::text)
 }
 
 /// Labels in a list: `disk=ssd,rack=`.
-pub fn joined(labels: &Labels) -> Field {
+pub(crate) fn joined(labels: &Labels) -> Field {
     pairs(labels).join(",").into()
 }
 
 /// `KEY=VALUE` for each entry.
-pub fn pairs(map: &Labels) -> Vec<String> {
+pub(crate) fn pairs(map: &Labels) -> Vec<String> {
     let pairs = map.iter().map(|(key, value)| format!("{key}={value}"));
     pairs.collect()
 }
 
 /// A time: `2026-01-31 14:00:00.5 +0000 UTC`, and RFC 3339 in JSON.
-pub fn time(at: Timestamp) -> Field {
+pub(crate) fn time(at: Timestamp) -> Field {
     let at = i64::try_from(at.0).unwrap_or(i64::MAX);
     let at = jiff::Timestamp::from_millisecond(at).unwrap_or(jiff::Timestamp::MAX);
     let json = at.to_string();
@@ -40,14 +40,14 @@ pub fn time(at: Timestamp) -> Field {
 }
 
 /// A time in a list: `2026-01-31 14:00:00 +0000 UTC`.
-pub fn time_in_seconds(at: Timestamp) -> Field {
+pub(crate) fn time_in_seconds(at: Timestamp) -> Field {
     let text = iso_time(at.0).replace('T', " ");
     let seconds = text.split('.').next().unwrap_or_default();
     format!("{seconds} +0000 UTC").into()
 }
 
 /// A duration: `1m30s`, and nanoseconds in JSON.
-pub fn duration(total_ms: u64) -> Field {
+pub(crate) fn duration(total_ms: u64) -> Field {
     let (hours, minutes) = (total_ms / 3_600_000, total_ms / 60_000 % 60);
     let seconds = (total_ms % 60_000) as f64 / 1e3;
     let text = match total_ms {
@@ -63,12 +63,12 @@ pub fn duration(total_ms: u64) -> Field {
 }
 
 /// A size on a disk or a network: `1.54kB`.
-pub fn decimal_size(bytes: u64) -> String {
+pub(crate) fn decimal_size(bytes: u64) -> String {
     size(bytes, 1000.0, ["B", "kB", "MB", "GB", "TB"], 3)
 }
 
 /// A size in memory: `1.504KiB`.
-pub fn binary_size(bytes: u64) -> String {
+pub(crate) fn binary_size(bytes: u64) -> String {
     size(bytes, 1024.0, ["B", "KiB", "MiB", "GiB", "TiB"], 4)
 }
 
@@ -85,7 +85,7 @@ fn size(bytes: u64, base: f64, units: [&str; 5], digits: i32) -> String {
 }
 
 /// The name of a processor architecture in Go, such as `amd64` for `x86_64`.
-pub fn go_architecture(name: &str) -> &str {
+pub(crate) fn go_architecture(name: &str) -> &str {
     match name {
         "x86_64" => "amd64",
         "aarch64" => "arm64",

@@ -7,7 +7,7 @@ use minicloud_core::time::Timestamp;
 use super::ago;
 
 /// When the image got its name, such as `3 seconds ago`, or `bundled`.
-pub fn named_at(image: &ImageSummary, now_ms: u64) -> String {
+pub(crate) fn named_at(image: &ImageSummary, now_ms: u64) -> String {
     match image.named_at_ms {
         Some(at_ms) => ago(Timestamp(at_ms), now_ms),
         None if image.bundled => "bundled".to_owned(),
@@ -15,12 +15,12 @@ pub fn named_at(image: &ImageSummary, now_ms: u64) -> String {
     }
 }
 
-pub fn is_nameless(image: &ImageSummary) -> bool {
+pub(crate) fn is_nameless(image: &ImageSummary) -> bool {
     image.name == image.digest.to_string()
 }
 
 /// Splits the name into repository and tag, as Docker does.
-pub fn split(image: &ImageSummary) -> (String, String) {
+pub(crate) fn split(image: &ImageSummary) -> (String, String) {
     if is_nameless(image) {
         return ("<none>".to_owned(), "<none>".to_owned());
     }
@@ -31,7 +31,7 @@ pub fn split(image: &ImageSummary) -> (String, String) {
 }
 
 /// Groups interfaces by package, such as `wasi:cli@0.2.6: environment, exit`.
-pub fn by_package(names: &[String]) -> Vec<String> {
+pub(crate) fn by_package(names: &[String]) -> Vec<String> {
     let mut packages: BTreeMap<String, Vec<&str>> = BTreeMap::new();
     for name in names {
         let (path, version) = name.split_once('@').unwrap_or((name, ""));

@@ -5,7 +5,7 @@ use minicloud_core::time::Timestamp;
 use super::{duration, milliseconds_now, ports};
 
 /// The running and the desired tasks, such as `2/3`, and what decides their number.
-pub fn replicas(service: &ServiceSummary) -> String {
+pub(crate) fn replicas(service: &ServiceSummary) -> String {
     let detail = match (&service.schedule, service.job, service.autoscale) {
         (Some(schedule), ..) => format!(" ({})", next_run(schedule, milliseconds_now())),
         (_, Some(job), _) => format!(" ({}/{} completed)", job.completed, job.total),
@@ -19,7 +19,7 @@ pub fn replicas(service: &ServiceSummary) -> String {
 }
 
 /// For example `next run in 4 minutes`.
-pub fn next_run(schedule: &ScheduleStatus, now_ms: u64) -> String {
+pub(crate) fn next_run(schedule: &ScheduleStatus, now_ms: u64) -> String {
     match schedule.next_at_ms {
         _ if schedule.is_paused => "paused".to_owned(),
         Some(at) => format!(
@@ -30,7 +30,7 @@ pub fn next_run(schedule: &ScheduleStatus, now_ms: u64) -> String {
     }
 }
 
-pub fn ports_and_routes(service: &ServiceSummary) -> String {
+pub(crate) fn ports_and_routes(service: &ServiceSummary) -> String {
     let mut entries = Vec::new();
     if !service.ports.is_empty() {
         entries.push(ports(&service.ports));
@@ -41,7 +41,7 @@ pub fn ports_and_routes(service: &ServiceSummary) -> String {
 }
 
 /// The mode in the wording of Docker.
-pub fn mode(mode: Mode) -> &'static str {
+pub(crate) fn mode(mode: Mode) -> &'static str {
     match mode {
         Mode::Replicated => "replicated",
         Mode::Global => "global",

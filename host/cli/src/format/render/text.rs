@@ -2,7 +2,7 @@
 use crate::terminal::output::one_line;
 
 /// Shortens `text` to `chars_max` characters. A shortened text ends with `…`.
-pub fn shortened(text: &str, chars_max: usize) -> String {
+pub(crate) fn shortened(text: &str, chars_max: usize) -> String {
     let text = one_line(text);
     if text.chars().count() <= chars_max {
         return text;
@@ -14,7 +14,7 @@ pub fn shortened(text: &str, chars_max: usize) -> String {
 }
 
 /// Turns `running` into `Running`.
-pub fn capitalised(text: &str) -> String {
+pub(crate) fn capitalised(text: &str) -> String {
     let mut chars = text.chars();
     chars.next().map_or(String::new(), |first| {
         first.to_uppercase().chain(chars).collect()

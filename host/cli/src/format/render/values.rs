@@ -5,7 +5,7 @@ use minicloud_core::spec::{Protocol, PublishMode, PublishedPort};
 use minicloud_core::time::Timestamp;
 
 /// The current time, in milliseconds since the Unix epoch.
-pub fn milliseconds_now() -> u64 {
+pub(crate) fn milliseconds_now() -> u64 {
     let elapsed = SystemTime::now()
         .duration_since(UNIX_EPOCH)
         .unwrap_or_default();
@@ -13,7 +13,7 @@ pub fn milliseconds_now() -> u64 {
 }
 
 /// The age of `then`, in the wording of Docker: `3 seconds ago`.
-pub fn ago(then: Timestamp, now_ms: u64) -> String {
+pub(crate) fn ago(then: Timestamp, now_ms: u64) -> String {
     format!(
         "{} ago",
         duration(Timestamp(now_ms).since(then)).to_lowercase()
@@ -21,7 +21,7 @@ pub fn ago(then: Timestamp, now_ms: u64) -> String {
 }
 
 /// A duration in the largest unit that fits.
-pub fn duration(duration: Duration) -> String {
+pub(crate) fn duration(duration: Duration) -> String {
     let seconds = duration.as_secs();
     let (minutes, hours) = (seconds / 60, seconds / 3600);
     match seconds {
@@ -40,7 +40,7 @@ pub fn duration(duration: Duration) -> String {
 }
 
 /// Formats milliseconds since the Unix epoch as `2026-01-31T14:00:00.000Z`.
-pub fn iso_time(at_ms: u64) -> String {
+pub(crate) fn iso_time(at_ms: u64) -> String {
     let at = i64::try_from(at_ms)
         .ok()
         .and_then(|at| jiff::Timestamp::from_millisecond(at).ok());
@@ -48,12 +48,12 @@ pub fn iso_time(at_ms: u64) -> String {
 }
 
 /// Formats thousandths of a CPU core as cores.
-pub fn cores(millis: u32) -> String {
+pub(crate) fn cores(millis: u32) -> String {
     format!("{}", f64::from(millis) / 1000.0)
 }
 
 /// Formats published ports as `*:8000->80/tcp, 127.0.0.1:53->53/udp`.
-pub fn ports(ports: &[PublishedPort]) -> String {
+pub(crate) fn ports(ports: &[PublishedPort]) -> String {
     let texts: Vec<String> = ports.iter().map(port).collect();
     texts.join(", ")
 }

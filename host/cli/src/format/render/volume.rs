@@ -8,7 +8,7 @@ use super::{ago, duration, iso_time, table};
 
 const COLUMNS: [&str; 5] = ["VOLUME", "NODE", "STATE", "BEHIND", "PROBLEM"];
 
-pub fn summary(volume: &VolumeDetail) -> String {
+pub(crate) fn summary(volume: &VolumeDetail) -> String {
     let (in_sync, copies) = (volume.summary.copies_in_sync, volume.summary.copies);
     let mut text = format!(
         "{in_sync} of {copies} in sync, at least {}",
@@ -21,18 +21,18 @@ pub fn summary(volume: &VolumeDetail) -> String {
 }
 
 /// Says how long the data of a removed volume is kept. `command` brings it back.
-pub fn kept(volume: &DeletedVolume, command: &str) -> String {
+pub(crate) fn kept(volume: &DeletedVolume, command: &str) -> String {
     let time = duration(volume.expires_at_ms.since(volume.deleted_at_ms)).to_lowercase();
     let name = &volume.name;
     format!("The old data of {name} is kept for {time}. To bring it back, run '{command} {name}'.")
 }
 
-pub fn copies(volume: &VolumeDetail, now_ms: u64) -> String {
+pub(crate) fn copies(volume: &VolumeDetail, now_ms: u64) -> String {
     let rows = volume.copy_details.iter().map(|copy| cells(copy, now_ms));
     table(&COLUMNS[1..], rows.collect())
 }
 
-pub fn copies_of_all(volumes: &[VolumeDetail], now_ms: u64) -> String {
+pub(crate) fn copies_of_all(volumes: &[VolumeDetail], now_ms: u64) -> String {
     let mut rows = Vec::new();
     for volume in volumes {
         for copy in &volume.copy_details {
@@ -55,7 +55,7 @@ fn cells(copy: &VolumeCopy, now_ms: u64) -> Vec<String> {
     vec![copy.node.clone(), state, behind, problem]
 }
 
-pub fn backup(backup: &VolumeBackup, now_ms: u64) -> Vec<(&'static str, String)> {
+pub(crate) fn backup(backup: &VolumeBackup, now_ms: u64) -> Vec<(&'static str, String)> {
     let progress = &backup.progress;
     let retention = duration(Duration::from_millis(backup.retention_ms)).to_lowercase();
     let mut state = Vec::from_iter(

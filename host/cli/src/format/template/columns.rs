@@ -8,13 +8,13 @@ const GAP: usize = 3;
 
 /// The widths of the columns. They only grow, so that later lines of a stream fit the earlier ones.
 #[derive(Default)]
-pub struct Columns {
+pub(super) struct Columns {
     widths: Vec<usize>,
 }
 
 impl Columns {
     /// Replaces the tabs with spaces. Returns `None` if the result is longer than `bytes_max`.
-    pub fn align(&mut self, text: &str, bytes_max: usize) -> Option<String> {
+    pub(super) fn align(&mut self, text: &str, bytes_max: usize) -> Option<String> {
         for line in text.split_inclusive('\n') {
             for (column, cell) in cells(line).0.enumerate() {
                 if column > bytes_max / WIDTH_MIN {

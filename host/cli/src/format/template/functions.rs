@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 use super::scope::{Scope, VALUE_BYTES, failure};
 
 /// All functions that users can call.
-pub const NAMES: &[&str] = &[
+pub(super) const NAMES: &[&str] = &[
     "and", "eq", "ge", "gt", "html", "index", "join", "js", "json", "le", "len", "lower", "lt",
     "ne", "not", "or", "pad", "print", "printf", "println", "slice", "split", "title", "truncate",
     "upper", "urlquery",
@@ -17,11 +17,11 @@ pub const NAMES: &[&str] = &[
 
 // Users cannot call these functions, because their names contain a space.
 /// Reads a path of fields from a value.
-pub const FIELD: &str = "read field";
+pub(super) const FIELD: &str = "read field";
 /// Reads a label from a row.
-pub const LABEL: &str = "read label";
+pub(super) const LABEL: &str = "read label";
 /// Turns the result of an action into text.
-pub const SHOW: &str = "show value";
+pub(super) const SHOW: &str = "show value";
 
 /// Functions that leave a heading unchanged.
 const NOT_FOR_HEADINGS: &[&str] = &[
@@ -59,7 +59,7 @@ const FUNCTIONS: &[(&str, Function)] = &[
     ("urlquery", |scope, args| library(scope, "urlquery", args)),
 ];
 
-pub fn all(scope: &Arc<Mutex<Scope>>) -> FuncMap {
+pub(super) fn all(scope: &Arc<Mutex<Scope>>) -> FuncMap {
     let mut functions = FuncMap::new();
     for &(name, function) in FUNCTIONS {
         let scope = scope.clone();

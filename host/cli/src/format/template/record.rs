@@ -6,15 +6,15 @@ use minicloud_core::spec::Labels;
 use super::scope::Headings;
 
 /// An object that `inspect` or a similar command shows.
-pub trait Object {
+pub(crate) trait Object {
     fn record(&self) -> Record;
 }
 
 /// A field of a list: its name, its heading in a table, and its value for a row.
-pub type Column<T> = (&'static str, &'static str, fn(&T) -> Field);
+pub(crate) type Column<T> = (&'static str, &'static str, fn(&T) -> Field);
 
 /// A row of a list.
-pub trait Row: Sized + 'static {
+pub(crate) trait Row: Sized + 'static {
     const FIELDS: &'static [Column<Self>];
 
     /// The labels for `{{.Label "KEY"}}`, if this kind of row has any.
@@ -24,7 +24,7 @@ pub trait Row: Sized + 'static {
 }
 
 #[derive(Clone, Debug)]
-pub enum Field {
+pub(crate) enum Field {
     /// Like `nil` in Go.
     Unset,
     /// The value cannot be known for this reason. A template that reads it fails, so that a script
@@ -46,7 +46,7 @@ pub enum Field {
 }
 
 #[derive(Clone, Debug, Default)]
-pub struct Record {
+pub(crate) struct Record {
     pub(super) entries: Vec<(Name, Field)>,
     pub(super) labels: Option<Labels>,
 }
@@ -69,7 +69,7 @@ macro_rules! record {
 pub(crate) use record;
 
 impl Record {
-    pub fn add(&mut self, field: &'static str, json: &'static str, value: Field) {
+    pub(crate) fn add(&mut self, field: &'static str, json: &'static str, value: Field) {
         self.entries.push((Name { field, json }, value));
     }
 
@@ -108,11 +108,11 @@ pub(super) fn listed(names: impl Iterator<Item = &'static str>) -> String {
 }
 
 impl Field {
-    pub fn text(value: impl ToString) -> Field {
+    pub(crate) fn text(value: impl ToString) -> Field {
         Field::Text(value.to_string())
     }
 
-    pub fn list<T: Into<Field>>(items: impl IntoIterator<Item = T>) -> Field {
+    pub(crate) fn list<T: Into<Field>>(items: impl IntoIterator<Item = T>) -> Field {
         Field::List(items.into_iter().map(Into::into).collect())
     }
 }

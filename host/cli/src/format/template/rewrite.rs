@@ -12,7 +12,7 @@ use super::scope::failure;
 /// A text that no argument of a program can contain.
 const MARKER: &str = "\0";
 
-pub fn parse(source: &str, backslashes: Backslashes) -> Result<ListNode> {
+pub(super) fn parse(source: &str, backslashes: Backslashes) -> Result<ListNode> {
     let (mut tree, definitions) = Parser::new(source, "{{", "}}")?.parse()?;
     if !definitions.is_empty() {
         return Err(no_named_templates());

@@ -13,12 +13,12 @@ use super::record::{Field, Name, Record, listed};
 use super::{Template, WORK_BYTES_MAX};
 
 /// What a value costs besides its text. It stands for memory and for time.
-pub const VALUE_BYTES: usize = 64;
+pub(super) const VALUE_BYTES: usize = 64;
 
 /// The name of each field with its heading.
-pub type Headings = Vec<(&'static str, &'static str)>;
+pub(super) type Headings = Vec<(&'static str, &'static str)>;
 
-pub struct Scope {
+pub(super) struct Scope {
     is_table: bool,
     /// What is left of [`WORK_BYTES_MAX`].
     bytes_left: usize,
@@ -41,7 +41,7 @@ struct Shape {
     labels: Option<Labels>,
 }
 
-pub fn failure(message: impl Into<String>) -> TemplateError {
+pub(super) fn failure(message: impl Into<String>) -> TemplateError {
     TemplateError::Exec(message.into())
 }
 
@@ -50,7 +50,7 @@ fn address<T: ?Sized>(value: &Arc<T>) -> usize {
 }
 
 impl Scope {
-    pub fn new(template: &Template) -> Scope {
+    pub(super) fn new(template: &Template) -> Scope {
         Scope {
             is_table: template.is_table,
             bytes_left: WORK_BYTES_MAX,
@@ -62,13 +62,13 @@ impl Scope {
     }
 
     /// Prepares a run for `record`. The caller must keep the returned value until the run has ended.
-    pub fn start(&mut self, record: &Record) -> Value {
+    pub(super) fn start(&mut self, record: &Record) -> Value {
         self.reset();
         self.record_value(record)
     }
 
     /// Prepares a run in which each field gives its heading.
-    pub fn start_headings(&mut self, headings: Headings) {
+    pub(super) fn start_headings(&mut self, headings: Headings) {
         self.reset();
         self.headings = Some(headings);
     }
@@ -80,19 +80,19 @@ impl Scope {
         self.typed.clear();
     }
 
-    pub fn is_for_headings(&self) -> bool {
+    pub(super) fn is_for_headings(&self) -> bool {
         self.headings.is_some()
     }
 
     /// Counts work against the limit.
-    pub fn charge(&mut self, bytes: usize) -> Result<()> {
+    pub(super) fn charge(&mut self, bytes: usize) -> Result<()> {
         let left = self.bytes_left.checked_sub(bytes);
         self.bytes_left = left.ok_or(TemplateError::RangeIterLimit)?;
         Ok(())
     }
 
     /// The value of `base.A.B` for the path `A`, `B`.
-    pub fn field(&self, base: &Value, path: &[&str]) -> Result<Value> {
+    pub(super) fn field(&self, base: &Value, path: &[&str]) -> Result<Value> {
         if let (Some(headings), Some(last)) = (&self.headings, path.last()) {
             let heading = headings.iter().find(|(name, _)| name == last);
             let heading = heading.map_or_else(|| last.to_uppercase(), |(_, text)| (*text).into());
@@ -140,7 +140,7 @@ impl Scope {
     }
 
     /// The value of `row.Label "key"`.
-    pub fn label(&self, row: &Value, key: &str) -> Result<Value> {
+    pub(super) fn label(&self, row: &Value, key: &str) -> Result<Value> {
         if self.is_for_headings() {
             let name = key.rsplit('.').next().unwrap_or(key);
             return Ok(name.replace(['-', '_'], " ").into());
@@ -155,7 +155,7 @@ impl Scope {
     }
 
     /// The value of `index container key`. A missing label is empty, as in Go.
-    pub fn index(&self, container: &Value, key: &Value) -> Result<Value> {
+    pub(super) fn index(&self, container: &Value, key: &Value) -> Result<Value> {
         let is_labels = matches!(container, Value::Map(_)) && self.shape(container).is_none();
         match container.index(key)? {
             Value::Nil if is_labels => Ok("".into()),
@@ -164,7 +164,7 @@ impl Scope {
     }
 
     /// The text that an action prints for a value.
-    pub fn printed(&self, value: &Value) -> Value {
+    pub(super) fn printed(&self, value: &Value) -> Value {
         match value {
             Value::String(text) if Arc::ptr_eq(text, &self.no_value) => "<no value>".into(),
             Value::String(_) => value.clone(),
@@ -172,7 +172,7 @@ impl Scope {
         }
     }
 
-    pub fn json(&self, value: &Value) -> serde_json::Value {
+    pub(super) fn json(&self, value: &Value) -> serde_json::Value {
         match value {
             Value::Bool(value) => (*value).into(),
             Value::Int(number) => (*number).into(),

@@ -17,7 +17,7 @@ const SUMS_BYTES_MAX: u64 = 64 << 10;
 /// A download fails if nothing arrives for so many seconds.
 const STALL_SECONDS: &str = "30";
 
-pub struct Release {
+pub(crate) struct Release {
     place: Place,
     /// The text of [`SUMS`].
     sums: String,
@@ -30,7 +30,7 @@ enum Place {
 
 impl Release {
     /// Returns `None` if `place` is neither a folder nor a URL.
-    pub fn open(place: &Path) -> anyhow::Result<Option<Release>> {
+    pub(crate) fn open(place: &Path) -> anyhow::Result<Option<Release>> {
         let is_url = |text: &&str| text.starts_with("https://") || text.starts_with("http://");
         let place = match place.to_str().filter(is_url) {
             Some(url) => Place::Url(url.trim_end_matches('/').to_owned()),
@@ -44,7 +44,7 @@ impl Release {
     }
 
     /// Returns a temporary file with the binary for a machine, from an archive with the right checksum.
-    pub fn binary(&self, machine: &str, arch: &str) -> anyhow::Result<File> {
+    pub(crate) fn binary(&self, machine: &str, arch: &str) -> anyhow::Result<File> {
         let (sum, name) = self.archive(machine, arch)?;
         let shown = self.place.of(name);
         let mut archive = self.place.fetch(name, PROGRAM_BYTES_MAX)?;

@@ -20,7 +20,7 @@ const EXITING_FLAG: u64 = 0x4;
 
 /// Whether the process runs the node in `folder`. After a node has ended, the system may give its process ID
 /// to another program, or to another node. A copy of a folder names the process of the original.
-pub fn runs_node(pid: Pid, folder: &Path) -> bool {
+pub(super) fn runs_node(pid: Pid, folder: &Path) -> bool {
     // This comes first, because a process that exits closes its files before it frees its ports.
     let has_lock = has_lock_open(pid, folder);
 
@@ -31,7 +31,7 @@ pub fn runs_node(pid: Pid, folder: &Path) -> bool {
 /// Whether the process is alive.
 ///
 /// Waits for a process that is exiting, because callers can neither use its node nor start it again.
-pub fn lives(pid: Pid) -> bool {
+pub(crate) fn lives(pid: Pid) -> bool {
     if rustix::process::test_kill_process(pid).is_err() {
         return false;
     }

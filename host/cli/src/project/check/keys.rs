@@ -4,14 +4,14 @@ use minicloud_compose::{Loaded, Node, Place, Service};
 use minicloud_core::state::{Mistake, Setting};
 
 /// The keys of one service, network, volume, secret or config.
-pub struct Keys<'a> {
+pub(super) struct Keys<'a> {
     tree: &'a Node,
     section: &'a str,
     key: &'a str,
 }
 
 impl<'a> Keys<'a> {
-    pub fn new(loaded: &'a Loaded, section: &'a str, key: &'a str) -> Keys<'a> {
+    pub(super) fn new(loaded: &'a Loaded, section: &'a str, key: &'a str) -> Keys<'a> {
         Keys {
             tree: &loaded.tree,
             section,
@@ -19,30 +19,30 @@ impl<'a> Keys<'a> {
         }
     }
 
-    pub fn of_service(loaded: &'a Loaded, service: &'a Service) -> Keys<'a> {
+    pub(super) fn of_service(loaded: &'a Loaded, service: &'a Service) -> Keys<'a> {
         Keys::new(loaded, "services", &service.key)
     }
 
-    pub fn mistake(&self, mistake: &Mistake) -> anyhow::Error {
+    pub(super) fn mistake(&self, mistake: &Mistake) -> anyhow::Error {
         let paths = mistake.setting.map(paths).unwrap_or_default();
         anyhow!("{}: {}", self.path(paths, mistake.entry), mistake.message)
     }
 
-    pub fn error(&self, setting: Setting, message: &str) -> anyhow::Error {
+    pub(super) fn error(&self, setting: Setting, message: &str) -> anyhow::Error {
         anyhow!("{}: {message}", self.setting(setting, None))
     }
 
-    pub fn error_at(&self, at: &Place, path: &str, message: &str) -> anyhow::Error {
+    pub(super) fn error_at(&self, at: &Place, path: &str, message: &str) -> anyhow::Error {
         anyhow!("{at}: {}.{}.{path}: {message}", self.section, self.key)
     }
 
-    pub fn setting(&self, setting: Setting, entry: Option<usize>) -> String {
+    pub(super) fn setting(&self, setting: Setting, entry: Option<usize>) -> String {
         self.path(paths(setting), entry)
     }
 
     /// Describes the first of `paths` that the file has, as in `compose.yml:4:15: services.web.hostname`.
     /// `entry` selects the position of one entry of a list.
-    pub fn path(&self, paths: &[&str], entry: Option<usize>) -> String {
+    pub(super) fn path(&self, paths: &[&str], entry: Option<usize>) -> String {
         let name = format!("{}.{}", self.section, self.key);
         let Some(own) = self
             .tree

@@ -20,7 +20,7 @@ enum Addresses {
 }
 
 /// Compares each port with the first one of the groups that can exclude it, instead of with all others.
-pub fn check(loaded: &Loaded, project: &Project) -> anyhow::Result<()> {
+pub(super) fn check(loaded: &Loaded, project: &Project) -> anyhow::Result<()> {
     let mut firsts: HashMap<Group, (PublishedPort, &str)> = HashMap::new();
 
     for service in &project.services {

@@ -10,7 +10,7 @@ use crate::terminal::interrupt::{Interrupted, interrupted};
 use crate::terminal::output::{print_error, say};
 
 /// Calls `show` with the last and the new version of the deployment, until it has ended.
-pub async fn until_end(
+pub(crate) async fn until_end(
     client: &Client,
     started: DeploymentSummary,
     show: impl Fn(&DeploymentSummary, &DeploymentSummary) -> anyhow::Result<()>,
@@ -53,7 +53,7 @@ pub(super) async fn next(
 }
 
 /// Returns the services that the deployment has reached since `old`.
-pub fn reached<'a>(
+pub(crate) fn reached<'a>(
     old: &DeploymentSummary,
     new: &'a DeploymentSummary,
 ) -> Vec<(&'a DeployedService, StepAction)> {
@@ -68,7 +68,7 @@ pub fn reached<'a>(
 }
 
 /// Shows the changes as `deploy` and `stack rollback` do.
-pub fn show(old: &DeploymentSummary, new: &DeploymentSummary) -> anyhow::Result<()> {
+pub(crate) fn show(old: &DeploymentSummary, new: &DeploymentSummary) -> anyhow::Result<()> {
     for snapshot in new
         .snapshots
         .iter()
@@ -103,7 +103,7 @@ pub fn show(old: &DeploymentSummary, new: &DeploymentSummary) -> anyhow::Result<
 }
 
 /// Fails unless a deployment that can be taken back has succeeded.
-pub fn check(ended: &DeploymentSummary) -> anyhow::Result<()> {
+pub(crate) fn check(ended: &DeploymentSummary) -> anyhow::Result<()> {
     if ended.state == DeploymentState::Succeeded {
         return Ok(());
     }
@@ -123,7 +123,7 @@ pub fn check(ended: &DeploymentSummary) -> anyhow::Result<()> {
     )
 }
 
-pub fn snapshot_advice(deployment: &DeploymentSummary) -> Vec<String> {
+pub(crate) fn snapshot_advice(deployment: &DeploymentSummary) -> Vec<String> {
     let names = deployment
         .snapshots
         .iter()

@@ -10,7 +10,7 @@ use crate::project::ownership::Owner;
 const COMMIT_VARIABLES: [&str; 2] = ["GITHUB_SHA", "CI_COMMIT_SHA"];
 
 /// The commit that is checked out in the folder. It ends with `-dirty` if files there differ from it.
-pub fn commit(folder: &Path) -> Option<String> {
+pub(crate) fn commit(folder: &Path) -> Option<String> {
     let Some(commit) = git(folder, &["rev-parse", "--verify", "HEAD"]) else {
         let mut values = COMMIT_VARIABLES
             .iter()
@@ -43,7 +43,7 @@ fn git(folder: &Path, arguments: &[&str]) -> Option<String> {
 
 /// Returns a warning if the last deployment came from another project on this machine. It is no error, because
 /// some teams check out each release in a new directory.
-pub fn other_directory(history: &[DeploymentSummary], owner: &Owner) -> Option<String> {
+pub(crate) fn other_directory(history: &[DeploymentSummary], owner: &Owner) -> Option<String> {
     let other = Path::new(history.last()?.origin.file.as_ref()?);
     let is_other = other.parent() != owner.file.as_ref()?.parent() && other.is_file();
     is_other.then(|| {

@@ -6,7 +6,7 @@ use minicloud_compose::{Content, FileMount, Project, ProjectFile, Source};
 use sha2::{Digest, Sha256};
 
 /// `plans` are by the key of their service.
-pub fn add(project: &mut Project, plans: &BTreeMap<String, Plan>) {
+pub(super) fn add(project: &mut Project, plans: &BTreeMap<String, Plan>) {
     let mut secrets = BTreeMap::new();
     for service in &mut project.services {
         let (Source::Build(build), Some(plan)) = (&service.source, plans.get(&service.key)) else {

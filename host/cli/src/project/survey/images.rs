@@ -37,7 +37,7 @@ const PUBLIC_REGISTRIES: [&str; 6] = [
 ];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Kind {
+pub(super) enum Kind {
     /// It is certainly a single program.
     Single,
     /// The bundled Redis server takes its place.
@@ -46,7 +46,7 @@ pub enum Kind {
 }
 
 /// `services` are all of the project, and `known` has the images of the cluster.
-pub fn examine(
+pub(super) fn examine(
     service: &Service,
     services: &[Service],
     loaded: &Loaded,

@@ -9,7 +9,12 @@ const WORKERS: [&str; 5] = ["celery", "dramatiq", "rq", "rqworker", "rundramatiq
 const OTHER_BROKERS: [&str; 3] = ["amqp", "pyamqp", "sqs:"];
 
 /// Call this after the bundled server has replaced the images of Redis.
-pub fn examine(project: &Project, service: &Service, skip: &[String], findings: &mut Findings) {
+pub(super) fn examine(
+    project: &Project,
+    service: &Service,
+    skip: &[String],
+    findings: &mut Findings,
+) {
     let is_redis = |it: &&Service| matches!(&it.source, Source::Image(image) if image == "redis");
     let Some(redis) = project.services.iter().find(is_redis) else {
         return;

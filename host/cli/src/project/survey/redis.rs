@@ -22,7 +22,7 @@ const LIMITED: [&str; 5] = [
     "notify-keyspace-events",
     "protected-mode",
 ];
-pub const DATA: &str = "/data";
+pub(super) const DATA: &str = "/data";
 /// Redis Stack reads this file if it exists.
 const STACK_FILE: &str = "/redis-stack.conf";
 
@@ -32,7 +32,7 @@ struct Replacement<'a> {
     findings: &'a mut Findings,
 }
 
-pub fn replace(service: &mut Service, findings: &mut Findings) {
+pub(super) fn replace(service: &mut Service, findings: &mut Findings) {
     let Source::Image(image) =
         std::mem::replace(&mut service.source, Source::Image("redis".to_owned()))
     else {
@@ -67,7 +67,7 @@ pub fn replace(service: &mut Service, findings: &mut Findings) {
 }
 
 /// Docker's images have a volume for their data.
-pub fn saves_data(service: &Service) -> bool {
+pub(super) fn saves_data(service: &Service) -> bool {
     let has = |pair: [&str; 2]| service.args.windows(2).any(|it| it == pair);
     (!has(["--save", ""]) || has(["--appendonly", "yes"])) && service.replicas() == Some(1)
 }

@@ -15,7 +15,7 @@ const SETTINGS: [&str; 5] = [
 ];
 
 /// Prints the notes, and fails with the obstacles. Those that no setting removes come first.
-pub fn report(findings: &BTreeMap<String, Findings>) -> anyhow::Result<()> {
+pub(super) fn report(findings: &BTreeMap<String, Findings>) -> anyhow::Result<()> {
     for (note, keys) in grouped(findings, Findings::notes) {
         eprintln!("note: {}: {}", keys.join(", "), shown(&note));
     }
@@ -29,7 +29,7 @@ pub fn report(findings: &BTreeMap<String, Findings>) -> anyhow::Result<()> {
     all.check()
 }
 
-pub fn unchecked(findings: &BTreeMap<String, Findings>) -> Vec<String> {
+pub(super) fn unchecked(findings: &BTreeMap<String, Findings>) -> Vec<String> {
     let found = grouped(findings, |found| found.unchecked.clone());
     found.into_iter().map(line).collect()
 }

@@ -7,7 +7,7 @@ use minicloud_core::image_sections::FILES_FOLDER;
 
 use super::Survey;
 
-pub async fn check(
+pub(super) async fn check(
     client: &Client,
     loaded: &Loaded,
     project: &Project,

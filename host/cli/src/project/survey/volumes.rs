@@ -3,13 +3,13 @@ use minicloud_build::Findings;
 use minicloud_compose::{Flavour, Loaded, MountSource, ProjectVolume, Service, VolumeMount};
 
 /// Marks a volume without a name that an image has filled. `compose down` removes it, so that a new build fills a new one.
-pub const ANONYMOUS_LABEL: &str = "minicloud.anonymous";
+pub(crate) const ANONYMOUS_LABEL: &str = "minicloud.anonymous";
 /// Marks a volume that only an image declares. `compose down -v` removes it.
-pub const OF_IMAGE_LABEL: &str = "minicloud.of-image";
+pub(crate) const OF_IMAGE_LABEL: &str = "minicloud.of-image";
 
 /// Mounts a volume for a `VOLUME` of the image, unless the service mounts something there, and adds it to `volumes`.
 /// It has the name that a node would give it.
-pub fn add_for_image(
+pub(super) fn add_for_image(
     service: &mut Service,
     loaded: &Loaded,
     target: &str,
@@ -52,13 +52,13 @@ pub fn add_for_image(
 }
 
 /// The targets at which the files mount a volume without a name.
-pub fn unnamed_targets<'a>(loaded: &'a Loaded, service: &Service) -> Vec<&'a String> {
+pub(crate) fn unnamed_targets<'a>(loaded: &'a Loaded, service: &Service) -> Vec<&'a String> {
     let written = loaded.compose.services[&service.key].value.volumes.iter();
     let unnamed = written.filter(|it| it.value.source.as_ref().is_none_or(String::is_empty));
     unnamed.filter_map(|it| it.value.target.as_ref()).collect()
 }
 
-pub fn mark_anonymous(loaded: &Loaded, service: &Service, volumes: &mut [ProjectVolume]) {
+pub(super) fn mark_anonymous(loaded: &Loaded, service: &Service, volumes: &mut [ProjectVolume]) {
     let targets = unnamed_targets(loaded, service);
     for mount in service
         .mounts

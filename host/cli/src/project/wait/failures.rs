@@ -23,7 +23,7 @@ const COMPLETION_FAILURES_MAX: usize = 10;
 /// A service with a restart policy may recover, so a single failure does not count. This gives up
 /// after [`FAILURES_MAX`] failures in one slot, or [`COMPLETION_FAILURES_MAX`] if the service must
 /// complete.
-pub struct Failures {
+pub(super) struct Failures {
     /// Tasks that had already ended, or were about to, when the wait began.
     ignored: BTreeSet<TaskId>,
     failed: BTreeMap<String, BTreeSet<TaskId>>,
@@ -32,7 +32,7 @@ pub struct Failures {
 }
 
 impl Failures {
-    pub async fn since_now(client: &Client, service: &str) -> anyhow::Result<Failures> {
+    pub(super) async fn since_now(client: &Client, service: &str) -> anyhow::Result<Failures> {
         let mut ignored = BTreeSet::new();
         for task in client.service_tasks(service).await? {
             let is_ending = task.current_state.is_final()
@@ -52,7 +52,7 @@ impl Failures {
 
     /// Whether the service must complete and every slot has completed at least once. A slot counts
     /// even if its task is restarted. Fails if tasks have failed too often.
-    pub async fn check(
+    pub(super) async fn check(
         &mut self,
         client: &Client,
         service: &str,

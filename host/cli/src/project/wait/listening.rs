@@ -19,7 +19,7 @@ const LISTENERS_UNKNOWN_TIMEOUT: Duration = Duration::from_secs(70);
 const PORTS_SHOWN: usize = 8;
 
 /// Fails if no port answers. Warns if only some do, because projects also publish ports for debuggers.
-pub async fn check(client: &Client, service: &Service) -> anyhow::Result<()> {
+pub(super) async fn check(client: &Client, service: &Service) -> anyhow::Result<()> {
     let tcp = service
         .ports
         .iter()

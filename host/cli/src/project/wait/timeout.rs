@@ -8,7 +8,7 @@ use minicloud_core::task::TaskState;
 const PREPARATION_TIMEOUT: Duration = Duration::from_secs(20 * 60);
 
 #[derive(Clone, Copy, Debug)]
-pub enum ProgressTimeout {
+pub(crate) enum ProgressTimeout {
     /// The user has set it, so it has no exception.
     Chosen(Duration),
     /// A task that is preparing gets longer, because its node reports no progress until the image is compiled.
@@ -16,20 +16,20 @@ pub enum ProgressTimeout {
 }
 
 impl ProgressTimeout {
-    pub fn from_flag(chosen_ms: Option<u64>, default: Duration) -> ProgressTimeout {
+    pub(crate) fn from_flag(chosen_ms: Option<u64>, default: Duration) -> ProgressTimeout {
         match chosen_ms {
             Some(chosen_ms) => ProgressTimeout::Chosen(Duration::from_millis(chosen_ms)),
             None => ProgressTimeout::Default(default),
         }
     }
 
-    pub fn usual(self) -> Duration {
+    pub(crate) fn usual(self) -> Duration {
         let (ProgressTimeout::Chosen(usual) | ProgressTimeout::Default(usual)) = self;
         usual
     }
 
     /// How long the service may stay as it is.
-    pub fn after(self, progress: &Progress) -> Duration {
+    pub(crate) fn after(self, progress: &Progress) -> Duration {
         let mut tasks = progress.tasks.iter();
         let is_preparing = tasks.any(|task| task.state == TaskState::Preparing);
         match self {

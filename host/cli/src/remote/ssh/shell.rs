@@ -15,7 +15,7 @@ const MARK: &str = "\n--minicloud--\n";
 /// The messages of `sudo` must be in English.
 const WRAPPER: &str = r#"mark() { echo; echo --minicloud--; }; mark; mark >&2; LC_ALL=C "$@"; code=$?; mark; mark >&2; exit $code"#;
 
-pub struct Shell {
+pub(super) struct Shell {
     pub destination: String,
     /// The program and its options.
     ssh: Vec<String>,
@@ -24,7 +24,7 @@ pub struct Shell {
 }
 
 /// A command that has run to its end.
-pub struct Outcome {
+pub(super) struct Outcome {
     pub has_succeeded: bool,
     pub output: String,
     pub errors: String,
@@ -32,7 +32,7 @@ pub struct Outcome {
 
 impl Shell {
     /// Does not connect yet.
-    pub fn new(destination: &str) -> anyhow::Result<Shell> {
+    pub(super) fn new(destination: &str) -> anyhow::Result<Shell> {
         let ssh = std::env::var("MINICLOUD_SSH").unwrap_or_default();
         let mut ssh = parse::words(&ssh).map_err(|error| anyhow!("MINICLOUD_SSH: {error}"))?;
         if ssh.is_empty() {
@@ -46,7 +46,7 @@ impl Shell {
     }
 
     /// The name or address to which `ssh` connects, after its configuration is applied.
-    pub fn host(&self) -> Option<String> {
+    pub(super) fn host(&self) -> Option<String> {
         let output = self.ssh(&["-G"]).stderr(Stdio::null()).output().ok()?;
         let settings = String::from_utf8_lossy(&output.stdout);
         let host = settings
@@ -56,7 +56,7 @@ impl Shell {
     }
 
     /// Fails if the command has not started, or if its end is unknown.
-    pub fn run(&self, words: &[&str], input: &[u8]) -> anyhow::Result<Outcome> {
+    pub(super) fn run(&self, words: &[&str], input: &[u8]) -> anyhow::Result<Outcome> {
         let mut line = String::from("sh");
         for word in ["-c", WRAPPER, "sh"].iter().chain(words) {
             line += &format!(" {}", quote(word)?);
@@ -124,7 +124,7 @@ impl Drop for Shell {
 
 impl Outcome {
     /// Why the command has failed.
-    pub fn reason(&self) -> &str {
+    pub(super) fn reason(&self) -> &str {
         let mut lines = self.errors.lines().rev();
         let own = lines.find_map(|line| line.strip_prefix("error: "));
         own.filter(|text| !text.trim().is_empty())

@@ -10,7 +10,7 @@ use crate::format::render::one_line;
 /// Number of task states from `new` to `running`.
 const STEPS: u64 = TaskState::Running as u64;
 
-pub struct Bars {
+pub(super) struct Bars {
     screen: MultiProgress,
     overall: ProgressBar,
     tasks: Vec<ProgressBar>,
@@ -29,7 +29,7 @@ impl Default for Bars {
 }
 
 impl Bars {
-    pub fn show(&mut self, progress: &Progress) {
+    pub(super) fn show(&mut self, progress: &Progress) {
         let has_many_tasks = progress.tasks.len() > TASKS_SHOWN_MAX;
         let shown: &[ProgressTask] = if has_many_tasks { &[] } else { &progress.tasks };
 
@@ -66,7 +66,7 @@ impl Bars {
     }
 
     /// Stops updating the bars, and leaves them on the screen.
-    pub fn finish(self) {
+    pub(super) fn finish(self) {
         for bar in &self.tasks {
             bar.abandon();
         }

@@ -8,7 +8,7 @@ use super::TASKS_SHOWN_MAX;
 use crate::format::render::one_line;
 
 #[derive(Default)]
-pub struct Lines {
+pub(super) struct Lines {
     /// The last line about the total.
     overall: String,
     /// The last line about the update.
@@ -19,7 +19,7 @@ pub struct Lines {
 
 impl Lines {
     /// The lines for everything that has changed since the last call.
-    pub fn changes(&mut self, progress: &Progress) -> Vec<String> {
+    pub(super) fn changes(&mut self, progress: &Progress) -> Vec<String> {
         let mut lines = Vec::new();
         let overall = overall(progress);
         if overall != self.overall {
@@ -54,7 +54,7 @@ impl Lines {
 /// The state of the update: the reason for a rollback, what the service waits for, or that the new
 /// tasks are being monitored.
 /// Empty if there is nothing to report.
-pub fn update(progress: &Progress) -> String {
+pub(super) fn update(progress: &Progress) -> String {
     if progress.update_state == Some(UpdateState::RollbackStarted)
         && !progress.update_message.is_empty()
     {
@@ -71,7 +71,7 @@ pub fn update(progress: &Progress) -> String {
 }
 
 /// The total, such as `overall progress: 1 out of 2 tasks`.
-pub fn overall(progress: &Progress) -> String {
+pub(super) fn overall(progress: &Progress) -> String {
     match progress.job {
         Some(job) => format!(
             "job progress: {} out of {} complete",

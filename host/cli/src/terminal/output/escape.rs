@@ -12,7 +12,7 @@ const COLOUR_BYTES_MAX: usize = 64;
 const ACTIVE_BYTES_MAX: usize = 512;
 
 /// Escapes all control characters except line feeds and tabs.
-pub fn escaped(text: &str) -> String {
+pub(crate) fn escaped(text: &str) -> String {
     let mut shown = String::with_capacity(text.len());
     for c in text.chars() {
         push(&mut shown, c);
@@ -38,7 +38,7 @@ fn push(shown: &mut String, c: char) {
 /// A colour ends with its line. It is also reset after each chunk and set again before the next
 /// one, so that it never applies to what others write to the terminal in between.
 #[derive(Default)]
-pub struct ColourFilter {
+pub(super) struct ColourFilter {
     /// The end of the last chunk, if it can be the start of a character, a colour or CRLF.
     pending: Vec<u8>,
     /// The colour sequences of the current line since the last reset.
@@ -55,7 +55,7 @@ enum Sequence {
 
 impl ColourFilter {
     /// Returns the text for the next chunk of the stream.
-    pub fn push(&mut self, chunk: &[u8]) -> String {
+    pub(super) fn push(&mut self, chunk: &[u8]) -> String {
         let mut bytes = std::mem::take(&mut self.pending);
         bytes.extend_from_slice(chunk);
         self.pending = bytes.split_off(bytes.len() - incomplete_len(&bytes));
@@ -63,7 +63,7 @@ impl ColourFilter {
     }
 
     /// Returns the text for the bytes that are left at the end of the stream.
-    pub fn finish(&mut self) -> String {
+    pub(super) fn finish(&mut self) -> String {
         let bytes = std::mem::take(&mut self.pending);
         self.convert(&bytes)
     }

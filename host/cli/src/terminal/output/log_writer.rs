@@ -8,7 +8,7 @@ use super::{STDERR_IS_TERMINAL, is_terminal, raw, raw_error};
 
 /// When control characters are escaped.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Escaping {
+pub(crate) enum Escaping {
     #[default]
     OnTerminal,
     Never,
@@ -16,7 +16,7 @@ pub enum Escaping {
 
 impl Escaping {
     /// The meaning of the flag `--raw`.
-    pub fn unless(raw: bool) -> Escaping {
+    pub(crate) fn unless(raw: bool) -> Escaping {
         if raw {
             Escaping::Never
         } else {
@@ -26,14 +26,14 @@ impl Escaping {
 }
 
 /// Writes to standard output or standard error.
-pub struct LogWriter {
+pub(crate) struct LogWriter {
     stream: LogStream,
     /// `None` if the bytes are passed on unchanged.
     filter: Option<ColourFilter>,
 }
 
 impl LogWriter {
-    pub fn new(stream: LogStream, escaping: Escaping) -> LogWriter {
+    pub(crate) fn new(stream: LogStream, escaping: Escaping) -> LogWriter {
         let is_terminal = match stream {
             LogStream::Stdout => is_terminal(),
             LogStream::Stderr => *STDERR_IS_TERMINAL,
@@ -46,7 +46,7 @@ impl LogWriter {
     }
 
     /// Prints the next bytes. They can end anywhere, even within a character.
-    pub fn print(&mut self, bytes: &[u8]) -> anyhow::Result<()> {
+    pub(crate) fn print(&mut self, bytes: &[u8]) -> anyhow::Result<()> {
         match self.filter.as_mut().map(|filter| filter.push(bytes)) {
             Some(text) => self.send(text.as_bytes()),
             None => self.send(bytes),
@@ -81,6 +81,6 @@ impl io::Write for LogWriter {
 }
 
 /// Prints complete lines of a log on standard output.
-pub fn log_lines(lines: &str, escaping: Escaping) -> anyhow::Result<()> {
+pub(crate) fn log_lines(lines: &str, escaping: Escaping) -> anyhow::Result<()> {
     LogWriter::new(LogStream::Stdout, escaping).print(lines.as_bytes())
 }

@@ -14,7 +14,7 @@ use sha2::{Digest, Sha256};
 
 use super::{Removals, remove};
 
-pub struct LastingFolders {
+pub(super) struct LastingFolders {
     top: PathBuf,
     removals: Removals,
     /// By their names, `SERVICE-SLOT-TEMPLATE-TASK`. The first task keeps a new folder apart from one that is being removed.
@@ -22,7 +22,7 @@ pub struct LastingFolders {
 }
 
 /// Once it is obsolete, the folder is removed when its last task has ended.
-pub struct Lasting {
+pub(super) struct Lasting {
     pub folder: PathBuf,
     is_obsolete: AtomicBool,
     removals: Removals,
@@ -49,7 +49,7 @@ impl LastingFolders {
         folders
     }
 
-    pub async fn take(&self, assigned: &AssignedTask) -> Arc<Lasting> {
+    pub(super) async fn take(&self, assigned: &AssignedTask) -> Arc<Lasting> {
         let template =
             serde_json::to_vec(&assigned.template).expect("a template has only text as keys");
         let hash = u64::from_be_bytes(
@@ -87,7 +87,7 @@ impl LastingFolders {
         lasting
     }
 
-    pub fn keep_those_of(&self, view: &NodeView) {
+    pub(super) fn keep_those_of(&self, view: &NodeView) {
         self.remove_those(|name| {
             let service = name
                 .split('-')

@@ -94,7 +94,7 @@ pub(super) fn synced_for() -> Option<Duration> {
 
 /// Runs an `fsync`. Its duration counts as a pause of the guest, as it does on another thread.
 #[inline(never)]
-pub fn while_syncing<T>(sync: impl FnOnce() -> T) -> T {
+pub(crate) fn while_syncing<T>(sync: impl FnOnce() -> T) -> T {
     let (began, result) = (Instant::now(), sync());
     SYNCED_FOR.set(SYNCED_FOR.get().map(|earlier| earlier + began.elapsed()));
     result

@@ -21,7 +21,7 @@ use crate::cpu::meter::thread_time;
 use crate::limits::{CREDIT_PER_ANSWER, SATURATED_LINGER, TURN_MIN};
 
 /// A guest keeps the same waker on every thread.
-pub struct Guest<T> {
+pub(super) struct Guest<T> {
     future: Pin<Box<dyn Future<Output = T> + Send>>,
     signal: Arc<Signal>,
     waker: Waker,
@@ -45,7 +45,7 @@ enum Outcome<T> {
 }
 
 impl<T: Send + 'static> Guest<T> {
-    pub fn new(
+    pub(super) fn new(
         future: Pin<Box<dyn Future<Output = T> + Send>>,
         turn: Arc<Turn>,
         scheduler: Arc<CpuScheduler>,
@@ -62,7 +62,7 @@ impl<T: Send + 'static> Guest<T> {
         }
     }
 
-    pub async fn run(mut self) -> T {
+    pub(super) async fn run(mut self) -> T {
         loop {
             let next = if self.is_saturated()
                 && let Some(lease) = self.scheduler.dedicated.lease(self.scheduler.net.task())

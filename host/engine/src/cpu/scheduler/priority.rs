@@ -74,7 +74,7 @@ impl Priority {
 
 /// This is never inlined, because a guest can continue on another thread in the middle of a function.
 #[inline(never)]
-pub fn is_low_priority_thread() -> bool {
+pub(crate) fn is_low_priority_thread() -> bool {
     IS_LOW.get()
 }
 
@@ -89,7 +89,7 @@ mod linux {
     /// The niceness only shares the time. Since Linux 6.12, the long slice also lets a thread that wakes
     /// up take the core at once. Older kernels ignore it.
     #[expect(unsafe_code, reason = "no safe library offers sched_setattr(2)")]
-    pub fn set_niceness_and_slice(added: i32) {
+    pub(super) fn set_niceness_and_slice(added: i32) {
         let of_process = getpriority_process(Some(getpid())).unwrap_or(0);
         let niceness = (of_process + added).min(19);
         let _ = setpriority_process(None, niceness);
@@ -108,7 +108,7 @@ mod linux {
         unsafe { libc::syscall(libc::SYS_sched_setattr, 0, &raw const attributes, 0) };
     }
 
-    pub fn use_only(share: Cores) {
+    pub(super) fn use_only(share: Cores) {
         // This thread may have inherited a smaller set, so the main thread is asked.
         let Ok(mut cores) = sched_getaffinity(Some(getpid())) else {
             return;

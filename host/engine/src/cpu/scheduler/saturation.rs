@@ -4,13 +4,13 @@ use std::time::Instant;
 use crate::limits::{SATURATED_GAP_MAX, SATURATED_LINGER, SATURATED_TURNS};
 
 #[derive(Default)]
-pub struct Saturation {
+pub(super) struct Saturation {
     full_turns: u32,
     last_full_turn: Option<Instant>,
 }
 
 impl Saturation {
-    pub fn add_full_turn(&mut self, now: Instant) {
+    pub(super) fn add_full_turn(&mut self, now: Instant) {
         if !self.continues_at(now) {
             self.full_turns = 0;
         }
@@ -18,7 +18,7 @@ impl Saturation {
         self.last_full_turn = Some(now);
     }
 
-    pub fn is_high_at(&self, now: Instant) -> bool {
+    pub(super) fn is_high_at(&self, now: Instant) -> bool {
         self.full_turns >= SATURATED_TURNS && self.continues_at(now)
     }
 

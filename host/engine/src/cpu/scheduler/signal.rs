@@ -14,7 +14,7 @@ const POLLING: u8 = 1;
 const WOKEN: u8 = 2;
 
 #[derive(Default)]
-pub struct Signal {
+pub(crate) struct Signal {
     state: AtomicU8,
     waiter: AtomicWaker,
     woken_at: Mutex<Option<Instant>>,
@@ -22,32 +22,32 @@ pub struct Signal {
 
 impl Signal {
     /// Sets the waker for the next wake-up between polls.
-    pub fn pass_on_to(&self, waker: &Waker) {
+    pub(crate) fn pass_on_to(&self, waker: &Waker) {
         self.waiter.register(waker);
     }
 
-    pub fn is_woken(&self) -> bool {
+    pub(crate) fn is_woken(&self) -> bool {
         self.state.load(Ordering::Acquire) == WOKEN
     }
 
-    pub fn is_waiting(&self) -> bool {
+    pub(crate) fn is_waiting(&self) -> bool {
         self.state.load(Ordering::Acquire) == WAITING
     }
 
-    pub fn begin_poll(&self) {
+    pub(crate) fn begin_poll(&self) {
         // Unlike a store, this makes the poll see the reasons for earlier wake-ups.
         self.state.swap(POLLING, Ordering::AcqRel);
     }
 
     /// Ends a poll. Returns false if the future was woken during the poll.
-    pub fn try_to_wait(&self) -> bool {
+    pub(crate) fn try_to_wait(&self) -> bool {
         self.state
             .compare_exchange(POLLING, WAITING, Ordering::AcqRel, Ordering::Acquire)
             .is_ok()
     }
 
     /// Waits for a wake-up, and returns its time.
-    pub async fn woken(&self) -> Instant {
+    pub(crate) async fn woken(&self) -> Instant {
         poll_fn(|cx| {
             self.pass_on_to(cx.waker());
             match self.state.load(Ordering::Acquire) {

@@ -14,7 +14,7 @@ use crate::limits::{PROGRAM_OUTPUT_BYTES_MAX, PROGRAM_OUTPUT_PIECE_BYTES};
 
 /// When the shell takes the output.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Collection {
+pub(crate) enum Collection {
     /// A program that writes too much gets an error.
     AtEnd,
     /// A program that writes faster waits.
@@ -23,7 +23,7 @@ pub enum Collection {
 
 /// Clones share their content.
 #[derive(Clone)]
-pub struct Capture {
+pub(crate) struct Capture {
     collection: Collection,
     shared: Arc<Mutex<Shared>>,
 }
@@ -36,21 +36,21 @@ struct Shared {
 }
 
 impl Capture {
-    pub fn new(collection: Collection) -> Capture {
+    pub(crate) fn new(collection: Collection) -> Capture {
         Capture {
             collection,
             shared: Arc::default(),
         }
     }
 
-    pub fn take(&self) -> Vec<u8> {
+    pub(crate) fn take(&self) -> Vec<u8> {
         let mut shared = self.shared.lock();
         shared.wake();
         std::mem::take(&mut shared.content)
     }
 
     /// Is ready when there are at least so many bytes.
-    pub fn poll_content(&self, cx: &mut Context<'_>, bytes: usize) -> Poll<()> {
+    pub(crate) fn poll_content(&self, cx: &mut Context<'_>, bytes: usize) -> Poll<()> {
         self.poll_until(cx, |length| length >= bytes)
     }
 

@@ -78,7 +78,7 @@ pub struct ClockView<'a> {
 }
 
 /// Marker for the linker: host functions that are linked with it receive a `ClockView`.
-pub struct Clocks;
+pub(crate) struct Clocks;
 
 impl HasData for Clocks {
     type Data<'a> = ClockView<'a>;

@@ -23,7 +23,7 @@ const INTERFACES: &[&str] = &[
 ];
 
 /// The configs of a task by key. `None` stands for a config that is not text.
-pub type Settings = BTreeMap<String, Option<String>>;
+pub(crate) type Settings = BTreeMap<String, Option<String>>;
 
 #[derive(ComponentType, Lower)]
 #[component(variant)]
@@ -39,7 +39,7 @@ enum Error {
 }
 
 /// Returns the configs among the files of a task.
-pub fn settings(files: &[GuestFile]) -> Settings {
+pub(crate) fn settings(files: &[GuestFile]) -> Settings {
     let mut settings = Settings::new();
     for file in files {
         if file.kind == GuestFileKind::Config {
@@ -51,7 +51,7 @@ pub fn settings(files: &[GuestFile]) -> Settings {
     settings
 }
 
-pub fn add_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
+pub(crate) fn add_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
     for interface in INTERFACES {
         add_functions(linker.instance(interface)?)?;
     }

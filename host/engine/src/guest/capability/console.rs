@@ -22,18 +22,18 @@ use crate::limits::{CONSOLE_QUEUE_KIB, CONSOLE_WRITE_BYTES_MAX};
 use crate::spec::Console;
 
 /// The console of a task. All of its instances share it.
-pub struct Attached {
+pub(crate) struct Attached {
     input: Reader,
     output: mpsc::UnboundedSender<(LogStream, Bytes)>,
     /// One permit for each KiB that can still be queued.
     room: Arc<Semaphore>,
 }
 
-pub struct Input(Reader);
+pub(crate) struct Input(Reader);
 
 /// Standard output or standard error.
 #[derive(Clone)]
-pub struct Output {
+pub(crate) struct Output {
     stream: LogStream,
     log: LogWriter,
     queue: mpsc::UnboundedSender<(LogStream, Bytes)>,
@@ -47,7 +47,7 @@ struct Queued {
 }
 
 impl Attached {
-    pub fn new(console: Console) -> Attached {
+    pub(crate) fn new(console: Console) -> Attached {
         Attached {
             input: Reader::new(console.input),
             output: console.output,
@@ -55,11 +55,11 @@ impl Attached {
         }
     }
 
-    pub fn input(&self) -> Input {
+    pub(crate) fn input(&self) -> Input {
         Input(self.input.clone())
     }
 
-    pub fn output(&self, stream: LogStream, log: LogWriter) -> Output {
+    pub(crate) fn output(&self, stream: LogStream, log: LogWriter) -> Output {
         Output {
             stream,
             log,
@@ -69,7 +69,7 @@ impl Attached {
     }
 
     /// Shows a message of the host to the client. It is dropped if the queue is full.
-    pub fn report(&self, line: &str) {
+    pub(crate) fn report(&self, line: &str) {
         if self.room.available_permits() > 0 {
             let bytes = Queued::of(format!("{line}\n").as_bytes(), self.room.clone());
             self.output.send((LogStream::Stderr, bytes)).ok();

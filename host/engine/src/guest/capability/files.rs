@@ -49,18 +49,19 @@ use wasmtime::component::{HasData, Linker, Resource, ResourceTableError};
 use wasmtime_wasi::filesystem::{Descriptor, WasiFilesystemCtxView};
 use wasmtime_wasi::p2::FsResult;
 
-pub use descriptors::{DescriptorPool, DescriptorShare, OpenFiles};
-pub use host::HostFile;
+pub(crate) use descriptors::{DescriptorPool, DescriptorShare, OpenFiles};
+pub(crate) use host::HostFile;
 use listing::Listing;
-pub use locks::{InstanceLocks, TaskLocks, VolumesInUse};
-pub use modes::Modes;
-pub use mount_tags::{MountTags, MountedFolder};
-pub use root::{ROOT_FOLDER, Root};
+pub(crate) use locks::{InstanceLocks, TaskLocks, VolumesInUse};
+pub(crate) use modes::Modes;
+pub(crate) use mount_tags::{MountTags, MountedFolder};
+pub use root::ROOT_FOLDER;
+pub(crate) use root::Root;
 use space::Space;
 pub use space::has_space;
-pub use threads::FileThreads;
+pub(crate) use threads::FileThreads;
 use tree::{Entry, FileError, OpenRequest};
-pub use tree::{Node, Tree, path_segments};
+pub(crate) use tree::{Node, Tree, path_segments};
 
 use crate::guest::store::GuestState;
 
@@ -90,20 +91,20 @@ pub struct FilesView<'a> {
 pub struct QueriedFiles(BTreeMap<u64, u32>);
 
 /// Marker for the linker: host functions that are linked with it receive a `FilesView`.
-pub struct Files;
+pub(crate) struct Files;
 
 impl HasData for Files {
     type Data<'a> = FilesView<'a>;
 }
 
-pub fn add_p2_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
+pub(crate) fn add_p2_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
     use wasmtime_wasi::p2::bindings::filesystem as p2;
 
     p2::preopens::add_to_linker::<_, Files>(linker, GuestState::files)?;
     p2::types::add_to_linker::<_, Files>(linker, GuestState::files)
 }
 
-pub fn add_p3_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
+pub(crate) fn add_p3_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
     use wasmtime_wasi::p3::bindings::filesystem as p3;
 
     p3::preopens::add_to_linker::<_, Files>(linker, GuestState::files)?;

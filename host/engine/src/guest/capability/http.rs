@@ -44,12 +44,12 @@ use wasmtime_wasi_http::{
 use super::paced::Paced;
 use crate::guest::cut_off::Alive;
 use crate::limits::HTTP_BUFFER_BYTES_MAX;
-pub use cancellation::{Cancellations, add_p3_to_linker};
+pub(crate) use cancellation::{Cancellations, add_p3_to_linker};
 use dial::Dial;
 use failure::{connect_error, is_disconnect};
 use lingering::linger;
 use local::LocalRequest;
-pub use pool::HttpPool;
+pub(crate) use pool::HttpPool;
 use route::Route;
 use timeouts::Timeouts;
 

@@ -22,14 +22,14 @@ use crate::limits::{KEYVALUE_BATCH_KEYS_MAX, KEYVALUE_TIMEOUT};
 use crate::spec::GuestBucket;
 use pool::Pool;
 
-pub use interfaces::add_to_linker;
+pub(crate) use interfaces::add_to_linker;
 
 /// The bucket that the empty name opens. Components for wasmCloud and wasmtime use the empty name, and those
 /// for Spin use this one.
 const DEFAULT_NAME: &str = "default";
 
 /// The buckets of a task. All of its instances share them.
-pub struct Buckets {
+pub(crate) struct Buckets {
     pools: Vec<Pool>,
     has_logged_unknown_name: AtomicBool,
 }
@@ -61,7 +61,7 @@ enum Failure {
 
 impl Buckets {
     /// Opens no connection yet.
-    pub fn new(buckets: &[GuestBucket]) -> Buckets {
+    pub(crate) fn new(buckets: &[GuestBucket]) -> Buckets {
         Buckets {
             pools: buckets.iter().cloned().map(Pool::new).collect(),
             has_logged_unknown_name: AtomicBool::new(false),

@@ -27,7 +27,7 @@ enum Level {
     Critical,
 }
 
-pub fn add_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
+pub(crate) fn add_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
     for interface in INTERFACES {
         linker.instance(interface)?.func_wrap_async(
             "log",

@@ -28,7 +28,7 @@ const UNFINISHED: &[u8] = b"minicloud: the program stops with ";
 const MISSING_FILE: [&str; 2] = ["No such file or directory", "ENOENT"];
 
 /// Returns a sink that also counts the refusals which only the output of a task shows.
-pub fn counting_refusals(sink: LogSink, refusals: Refusals) -> LogSink {
+pub(crate) fn counting_refusals(sink: LogSink, refusals: Refusals) -> LogSink {
     let names_missing_file = |line: &str| MISSING_FILE.iter().any(|text| line.contains(text));
     Arc::new(move |stream, line| {
         if let Some(text) = line.strip_prefix(REFUSED) {
@@ -42,7 +42,11 @@ pub fn counting_refusals(sink: LogSink, refusals: Refusals) -> LogSink {
 }
 
 /// Returns a sink that reports unfinished work only if the task is falling asleep. A container loses it at a stop too.
-pub fn reporting_lost_work(sink: LogSink, refusals: Refusals, sleep: Option<Sleep>) -> LogSink {
+pub(crate) fn reporting_lost_work(
+    sink: LogSink,
+    refusals: Refusals,
+    sleep: Option<Sleep>,
+) -> LogSink {
     Arc::new(move |stream, line| {
         let Some(work) = line.strip_prefix(UNFINISHED) else {
             return sink(stream, line);
@@ -60,12 +64,12 @@ pub fn reporting_lost_work(sink: LogSink, refusals: Refusals, sleep: Option<Slee
 
 /// The stdout or stderr of one store. Clones write to the same line.
 #[derive(Clone)]
-pub struct LogWriter {
+pub(crate) struct LogWriter {
     line: Arc<Mutex<Line>>,
 }
 
 impl LogWriter {
-    pub fn new(stream: LogStream, sink: LogSink) -> LogWriter {
+    pub(crate) fn new(stream: LogStream, sink: LogSink) -> LogWriter {
         LogWriter {
             line: Arc::new(Mutex::new(Line {
                 stream,
@@ -75,7 +79,7 @@ impl LogWriter {
         }
     }
 
-    pub fn write_bytes(&self, bytes: &[u8]) {
+    pub(crate) fn write_bytes(&self, bytes: &[u8]) {
         let mut line = self.line.lock();
         line.write_bytes(bytes);
     }

@@ -19,7 +19,7 @@ impl Pollable for Stop {
     }
 }
 
-pub fn add_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
+pub(crate) fn add_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
     let mut host = linker.instance(INTERFACE)?;
     host.func_wrap("subscribe-stop", |mut store, (): ()| {
         let stop = Stop(store.data().lifecycle().listen());

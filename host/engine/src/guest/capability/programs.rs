@@ -11,9 +11,9 @@ use crate::guest::store::GuestState;
 const INTERFACE: &str = "minicloud:shell/programs@0.1.0";
 
 /// Each caller waits for its answer, so the queue needs no limit.
-pub type Orders = mpsc::UnboundedSender<Order>;
+pub(crate) type Orders = mpsc::UnboundedSender<Order>;
 
-pub enum Order {
+pub(crate) enum Order {
     /// The answer is the number of the program.
     Start(Program, oneshot::Sender<u32>),
     Wait(u32, oneshot::Sender<Outcome>),
@@ -21,7 +21,7 @@ pub enum Order {
 
 #[derive(Clone, ComponentType, Lift)]
 #[component(record)]
-pub struct Program {
+pub(crate) struct Program {
     pub args: Vec<String>,
     pub env: Vec<(String, String)>,
     pub folder: String,
@@ -36,7 +36,7 @@ pub struct Program {
 #[component(enum)]
 #[repr(u8)]
 #[expect(dead_code, reason = "Wasmtime builds the variants from their numbers")]
-pub enum Target {
+pub(crate) enum Target {
     #[component(name = "output")]
     Output,
     #[component(name = "errors")]
@@ -49,7 +49,7 @@ pub enum Target {
 
 #[derive(Default, ComponentType, Lower)]
 #[component(record)]
-pub struct Outcome {
+pub(crate) struct Outcome {
     pub code: u8,
     pub output: Vec<u8>,
     pub errors: Vec<u8>,
@@ -65,7 +65,7 @@ struct Settings {
 
 /// What the instances of one program get in place of the arguments and streams of their task.
 #[derive(Clone)]
-pub struct Invocation {
+pub(crate) struct Invocation {
     pub program: Program,
     /// The value of `MINICLOUD_PROGRAM`, from which the adapter learns when to report that it is ready.
     pub role: &'static str,
@@ -76,12 +76,12 @@ pub struct Invocation {
 }
 
 impl Invocation {
-    pub fn name(&self) -> &str {
+    pub(crate) fn name(&self) -> &str {
         self.program.args.first().map_or("", String::as_str)
     }
 }
 
-pub fn add_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
+pub(crate) fn add_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
     let mut programs = linker.instance(INTERFACE)?;
     programs.func_wrap("task-settings", |store, (): ()| {
         let spec = &store.data().task().spec;

@@ -15,7 +15,7 @@ impl HasData for Random {
     type Data<'a> = Random;
 }
 
-pub fn add_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
+pub(crate) fn add_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
     p2::random::add_to_linker::<_, Random>(linker, |_| Random)?;
     p2::insecure::add_to_linker::<_, Random>(linker, |_| Random)?;
     p2::insecure_seed::add_to_linker::<_, Random>(linker, |_| Random)?;

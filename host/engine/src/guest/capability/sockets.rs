@@ -4,8 +4,8 @@
 //! generated traits are implemented here on `SocketsView`. In these traits, handles have the
 //! resource types of wasmtime-wasi, but the table contains resources of this module. `cast_handle`
 //! converts the handles.
-pub mod p2;
-pub mod p3;
+pub(crate) mod p2;
+pub(crate) mod p3;
 
 use minicloud_net::{NetError, TaskNet};
 use wasmtime::component::{HasData, Resource, ResourceTable};
@@ -18,7 +18,7 @@ pub struct SocketsView<'a> {
 }
 
 /// Marker for the linker: host functions that are linked with it receive a `SocketsView`.
-pub struct Sockets;
+pub(crate) struct Sockets;
 
 impl HasData for Sockets {
     type Data<'a> = SocketsView<'a>;

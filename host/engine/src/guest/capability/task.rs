@@ -10,11 +10,11 @@ use crate::guest::store::GuestState;
 use crate::spec::RunSpec;
 
 const INFO: &str = "minicloud:task/task-info@0.1.0";
-pub const LIFECYCLE: &str = "minicloud:task/lifecycle@0.1.0";
-pub const READY: &str = "ready";
+pub(crate) const LIFECYCLE: &str = "minicloud:task/lifecycle@0.1.0";
+pub(crate) const READY: &str = "ready";
 
 /// Reports to `Engine::start` that the task is ready, or why it is not.
-pub type Ready = oneshot::Sender<Result<(), EngineError>>;
+pub(crate) type Ready = oneshot::Sender<Result<(), EngineError>>;
 
 /// The identity and the lifecycle of one task, which all of its instances share.
 pub struct Lifecycle {
@@ -82,7 +82,7 @@ impl Lifecycle {
     }
 }
 
-pub fn add_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
+pub(crate) fn add_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
     let has_async_functions = linker.engine().get_concurrency_support();
 
     let mut info = linker.instance(INFO)?;

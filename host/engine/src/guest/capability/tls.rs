@@ -24,9 +24,9 @@ use super::paced::Paced;
 use crate::cpu::spawner::Spawner;
 use crate::limits::{TLS_HANDSHAKE_TIMEOUT, TLS_SESSIONS_MAX};
 use verifier::{SystemRoots, Verifier};
-pub use wasi::{WasiTls, add_to_linker};
+pub(crate) use wasi::{WasiTls, add_to_linker};
 
-pub type TlsStream<T> = tokio_rustls::client::TlsStream<Paced<T>>;
+pub(crate) type TlsStream<T> = tokio_rustls::client::TlsStream<Paced<T>>;
 
 pub struct TlsClient {
     net: TaskNet,
@@ -155,6 +155,6 @@ fn client_config(verifier: Verifier) -> io::Result<ClientConfig> {
     Ok(builder.with_no_client_auth())
 }
 
-pub fn tls_error(error: &io::Error) -> Option<&rustls::Error> {
+pub(crate) fn tls_error(error: &io::Error) -> Option<&rustls::Error> {
     error.get_ref()?.downcast_ref()
 }

@@ -15,7 +15,7 @@ use crate::error::EngineError;
 use crate::spec::{GuestFile, HostMount, RunSpec};
 
 /// The mounts of a task, separated into folders and single files.
-pub struct Mounts {
+pub(crate) struct Mounts {
     pub folders: Vec<HostMount>,
     /// The open files, with their paths in the task.
     pub files: Vec<(String, Arc<HostFile>)>,
@@ -24,7 +24,10 @@ pub struct Mounts {
 impl Mounts {
     /// Opens the single files. It is an error if one of them would hide another mount, or a secret
     /// or config of the task.
-    pub fn new(mounts: &[HostMount], guest_files: &[GuestFile]) -> Result<Mounts, EngineError> {
+    pub(crate) fn new(
+        mounts: &[HostMount],
+        guest_files: &[GuestFile],
+    ) -> Result<Mounts, EngineError> {
         let mut folders = Vec::new();
         let mut files = Vec::new();
         for mount in mounts {
@@ -43,7 +46,7 @@ impl Mounts {
     }
 
     /// Reports whether a volume, a folder of the host or a `tmpfs` is mounted at a path.
-    pub fn hide(&self, path: &str, spec: &RunSpec) -> bool {
+    pub(crate) fn hide(&self, path: &str, spec: &RunSpec) -> bool {
         let mounted = self.folders.iter().map(|mount| &mount.guest);
         let temporary = spec.settings.tmpfs.keys();
         mounted
@@ -53,7 +56,7 @@ impl Mounts {
 }
 
 /// Gives the task access to its folders.
-pub fn mount(
+pub(crate) fn mount(
     builder: &mut WasiCtxBuilder,
     folders: &[HostMount],
     spec: &RunSpec,

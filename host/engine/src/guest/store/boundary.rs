@@ -11,13 +11,17 @@ use wasmtime::{CallHook, CallHookHandler, Store, StoreContextMut};
 use super::GuestState;
 use crate::cpu::scheduler::{CpuScheduler, Turn};
 
-pub struct Boundary {
+pub(super) struct Boundary {
     turn: Arc<Turn>,
     scheduler: Arc<CpuScheduler>,
 }
 
 impl Boundary {
-    pub fn guard(store: &mut Store<GuestState>, turn: &Arc<Turn>, scheduler: &Arc<CpuScheduler>) {
+    pub(super) fn guard(
+        store: &mut Store<GuestState>,
+        turn: &Arc<Turn>,
+        scheduler: &Arc<CpuScheduler>,
+    ) {
         let boundary = Boundary {
             turn: turn.clone(),
             scheduler: scheduler.clone(),

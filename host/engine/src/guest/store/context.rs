@@ -50,7 +50,7 @@ use crate::memory::stacks::Stacks;
 use crate::spec::{HostMount, LogSink, RunSpec};
 
 /// The part of a task that all of its instances share.
-pub struct TaskContext {
+pub(crate) struct TaskContext {
     pub spec: RunSpec,
     pub net: TaskNet,
     pub cpu: Arc<CpuMeter>,
@@ -93,7 +93,7 @@ pub struct TaskContext {
 
 /// The part of an engine that all of its tasks share.
 #[derive(Clone)]
-pub struct Host {
+pub(crate) struct Host {
     pub runtime: Handle,
     /// The number of threads of that runtime.
     pub threads: usize,
@@ -114,7 +114,7 @@ pub struct Host {
 
 impl TaskContext {
     /// `None` means no limit.
-    pub fn request_timeout(&self) -> Option<Duration> {
+    pub(crate) fn request_timeout(&self) -> Option<Duration> {
         match self.timeout_of_program.get() {
             Some(timeout) if !self.spec.has_own_request_timeout => *timeout,
             _ => self.spec.request_timeout,
@@ -122,7 +122,7 @@ impl TaskContext {
     }
 
     /// `stopping` becomes true when the task is asked to stop. Fails if a mount is not possible.
-    pub fn new(
+    pub(crate) fn new(
         mut spec: RunSpec,
         image: &Component,
         net: TaskNet,
@@ -216,18 +216,18 @@ impl TaskContext {
     }
 
     /// Gives a task with programs its copy of the files of the image.
-    pub async fn unpack_root(self: &Arc<Self>) -> Result<(), EngineError> {
+    pub(crate) async fn unpack_root(self: &Arc<Self>) -> Result<(), EngineError> {
         let context = self.clone();
         let unpack = move || context.root.as_ref().map_or(Ok(()), Root::unpack);
         self.file_threads.run(unpack).await
     }
 
-    pub fn has_console(&self) -> bool {
+    pub(crate) fn has_console(&self) -> bool {
         self.console.is_some()
     }
 
     /// Prepares the folders of a task that uses files.
-    pub async fn prepare_folders(self: &Arc<Self>) {
+    pub(crate) async fn prepare_folders(self: &Arc<Self>) {
         let context = self.clone();
         let prepare = move || {
             for folder in context.quotas.iter() {
@@ -256,7 +256,7 @@ impl TaskContext {
     }
 
     /// Creates the store of a new instance. The CPU scheduler must run the instance with the same `turn`.
-    pub fn store(
+    pub(crate) fn store(
         self: &Arc<Self>,
         component: &Component,
         turn: &Arc<Turn>,
@@ -328,17 +328,17 @@ impl TaskContext {
     }
 
     /// Makes each file-system call wait for another thread, so that a slow disk does not look like a busy guest.
-    pub fn never_block_threads(&self) {
+    pub(crate) fn never_block_threads(&self) {
         self.scheduler.file_turns.forbid();
     }
 
     /// Records the duration of an instantiation that has just ended. Only the first one counts.
-    pub fn instantiated(&self, began: Instant) {
+    pub(crate) fn instantiated(&self, began: Instant) {
         self.instantiation.get_or_init(|| began.elapsed());
     }
 
     /// Writes a message of the host to the task's log, and to its console.
-    pub fn log_error(&self, text: &str) {
+    pub(crate) fn log_error(&self, text: &str) {
         for line in text.lines() {
             (self.spec.log)(LogStream::Stderr, line.as_bytes());
             if let Some(console) = &self.console {
@@ -348,7 +348,7 @@ impl TaskContext {
     }
 
     /// Writes complete lines of the guest to its standard error. Waits while the console is full.
-    pub async fn write_stderr(&self, lines: &[u8]) -> std::io::Result<()> {
+    pub(crate) async fn write_stderr(&self, lines: &[u8]) -> std::io::Result<()> {
         let mut log = LogWriter::new(LogStream::Stderr, self.output.clone());
         match &self.console {
             Some(console) => {

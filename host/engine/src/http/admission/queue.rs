@@ -5,12 +5,12 @@ use std::net::IpAddr;
 
 /// Identifies a request in the queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Ticket {
+pub(super) struct Ticket {
     client: IpAddr,
     number: u64,
 }
 
-pub struct Queue<T> {
+pub(super) struct Queue<T> {
     /// The clients in the order of their turns. Each one has at least one request.
     clients: VecDeque<Client<T>>,
     length: usize,
@@ -25,7 +25,7 @@ struct Client<T> {
 }
 
 impl<T> Queue<T> {
-    pub fn new(length_max: usize) -> Queue<T> {
+    pub(super) fn new(length_max: usize) -> Queue<T> {
         Queue {
             clients: VecDeque::new(),
             length: 0,
@@ -34,13 +34,13 @@ impl<T> Queue<T> {
         }
     }
 
-    pub fn len(&self) -> usize {
+    pub(super) fn len(&self) -> usize {
         self.length
     }
 
     /// Adds a request. If the queue is full, the client with the most requests loses its newest
     /// one. Returns `None` if that is this request.
-    pub fn push(&mut self, client: IpAddr, request: T) -> Option<Ticket> {
+    pub(super) fn push(&mut self, client: IpAddr, request: T) -> Option<Ticket> {
         if self.length >= self.length_max {
             self.make_room_for(client)?;
         }
@@ -61,7 +61,7 @@ impl<T> Queue<T> {
     }
 
     /// Removes the oldest request of the client whose turn it is.
-    pub fn pop(&mut self) -> Option<T> {
+    pub(super) fn pop(&mut self) -> Option<T> {
         let mut client = self.clients.pop_front()?;
         let (_, request) = client.requests.pop_front()?;
         self.length -= 1;
@@ -73,7 +73,7 @@ impl<T> Queue<T> {
     }
 
     /// Removes a request, unless it has left the queue already.
-    pub fn remove(&mut self, ticket: Ticket) {
+    pub(super) fn remove(&mut self, ticket: Ticket) {
         let Some(position) = self.position(ticket.client) else {
             return;
         };

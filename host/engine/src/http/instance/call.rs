@@ -12,7 +12,7 @@ use crate::guest::store::GuestState;
 type Parameters = (Resource<p3::Request>,);
 type Results = (Result<Resource<p3::Response>, ErrorCode>,);
 
-pub struct Call<'a> {
+pub(super) struct Call<'a> {
     service: &'a Service,
     started: TypedFuncCallConcurrent<GuestState, Parameters, Results>,
     /// Reports whether the guest has read the request without an error.
@@ -20,7 +20,7 @@ pub struct Call<'a> {
 }
 
 impl Call<'_> {
-    pub fn start<'a>(
+    pub(super) fn start<'a>(
         mut store: Access<'_, GuestState>,
         service: &'a Service,
         request: Request,
@@ -44,12 +44,12 @@ impl Call<'_> {
         })
     }
 
-    pub fn id(&self) -> GuestTaskId {
+    pub(super) fn id(&self) -> GuestTaskId {
         self.started.task()
     }
 
     /// Returns when the handler has returned. The outer error is a trap.
-    pub async fn finish(
+    pub(super) async fn finish(
         self,
         accessor: &Accessor<GuestState>,
     ) -> wasmtime::Result<Result<Response, Failure>> {

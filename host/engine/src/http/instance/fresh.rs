@@ -29,7 +29,7 @@ use crate::http::admission::Permit;
 
 type Answer = oneshot::Sender<Result<Response, Failure>>;
 
-pub struct FreshInstances {
+pub(crate) struct FreshInstances {
     context: Arc<TaskContext>,
     component: Component,
     /// The instances whose responses have begun.
@@ -52,7 +52,7 @@ struct Call<'a> {
 
 impl FreshInstances {
     /// Instantiates the component once. If that is not possible, the task fails, and not its first request.
-    pub async fn new(
+    pub(crate) async fn new(
         context: Arc<TaskContext>,
         component: Component,
         first: Option<Serving>,
@@ -76,11 +76,11 @@ impl FreshInstances {
         })
     }
 
-    pub fn are_reusable(&self) -> bool {
+    pub(crate) fn are_reusable(&self) -> bool {
         self.reusable.is_some()
     }
 
-    pub fn requests_without_room(&self) -> usize {
+    pub(crate) fn requests_without_room(&self) -> usize {
         match &self.reusable {
             Some(reusable) => reusable.waiting_requests(),
             None => self.queue.len(),
@@ -88,14 +88,18 @@ impl FreshInstances {
     }
 
     /// Adjusts the number of reusable instances.
-    pub async fn resize(&self) -> Infallible {
+    pub(crate) async fn resize(&self) -> Infallible {
         match &self.reusable {
             Some(reusable) => reusable.resize().await,
             None => std::future::pending().await,
         }
     }
 
-    pub async fn answer(&self, request: Request, permit: Arc<Permit>) -> Result<Response, Failure> {
+    pub(crate) async fn answer(
+        &self,
+        request: Request,
+        permit: Arc<Permit>,
+    ) -> Result<Response, Failure> {
         if let Some(reusable) = &self.reusable {
             return Box::pin(self.answer_with(reusable, request, permit)).await;
         }
@@ -173,7 +177,7 @@ impl FreshInstances {
     }
 
     /// Waits until the instances have finished the work that follows their responses, and then ends them.
-    pub async fn finish(&self) {
+    pub(crate) async fn finish(&self) {
         let mut continuing = std::mem::take(&mut *self.continuing.lock());
         while continuing.join_next().await.is_some() {}
 

@@ -19,10 +19,11 @@ use crate::limits::{
 };
 
 /// How often idle instances are looked for.
-pub const IDLE_CHECK_INTERVAL: Duration = INSTANCE_IDLE_TIMEOUT.checked_div(4).expect("4 is not 0");
+pub(super) const IDLE_CHECK_INTERVAL: Duration =
+    INSTANCE_IDLE_TIMEOUT.checked_div(4).expect("4 is not 0");
 
 /// Creates the instances of a task, and knows whether another one is possible.
-pub struct Growth {
+pub(super) struct Growth {
     context: Arc<TaskContext>,
     component: Component,
     calls: Calls,
@@ -36,13 +37,13 @@ pub struct Growth {
 
 /// How many requests an instance handles at a time.
 #[derive(Clone, Copy)]
-pub enum Calls {
+pub(super) enum Calls {
     One,
     Many,
 }
 
 #[derive(Clone, Copy)]
-pub struct Rule {
+pub(super) struct Rule {
     pub cores: usize,
     /// How long requests must wait beside a free core. An instance that is expensive to create is not worth a moment.
     pub delay: Duration,
@@ -50,7 +51,7 @@ pub struct Rule {
 
 /// The history of a queue of requests that is not empty.
 #[derive(Clone, Copy)]
-pub struct Backlog {
+pub(super) struct Backlog {
     /// Since then, some request has always waited, and each check has found a free core.
     pub began: Instant,
     /// When an instance last took a request, or was added.
@@ -59,7 +60,12 @@ pub struct Backlog {
 
 impl Rule {
     /// `working` counts the instances that use a core or wait for one.
-    pub fn needs_instance(self, backlog: &mut Backlog, working: usize, now: Instant) -> bool {
+    pub(super) fn needs_instance(
+        self,
+        backlog: &mut Backlog,
+        working: usize,
+        now: Instant,
+    ) -> bool {
         if working >= self.cores {
             backlog.began = now;
         }
@@ -71,12 +77,12 @@ impl Rule {
 }
 
 /// Reports whether an instance should end, unless it is the last one or still has work.
-pub fn is_idle(last_request: Instant, now: Instant) -> bool {
+pub(super) fn is_idle(last_request: Instant, now: Instant) -> bool {
     now >= last_request + INSTANCE_IDLE_TIMEOUT
 }
 
 impl Backlog {
-    pub fn new(now: Instant) -> Backlog {
+    pub(super) fn new(now: Instant) -> Backlog {
         Backlog {
             began: now,
             progressed: now,
@@ -85,7 +91,7 @@ impl Backlog {
 }
 
 impl Growth {
-    pub fn new(context: Arc<TaskContext>, component: Component, calls: Calls) -> Growth {
+    pub(super) fn new(context: Arc<TaskContext>, component: Component, calls: Calls) -> Growth {
         Growth {
             context,
             component,
@@ -96,7 +102,7 @@ impl Growth {
         }
     }
 
-    pub fn rule(&self) -> Rule {
+    pub(super) fn rule(&self) -> Rule {
         Rule {
             cores: self.context.cores,
             delay: self
@@ -106,12 +112,12 @@ impl Growth {
     }
 
     /// Reports whether a task with `count` instances can have another one, and still has memory for their requests.
-    pub fn has_room(&self, count: usize) -> bool {
+    pub(super) fn has_room(&self, count: usize) -> bool {
         self.fits(count) && Instant::now() >= self.retry_at
     }
 
     /// Reports whether the memory limit allows another instance beside `count` others.
-    pub fn fits(&self, count: usize) -> bool {
+    pub(super) fn fits(&self, count: usize) -> bool {
         let memory = &self.context.memory;
         match self.calls {
             _ if count == 0 => true,
@@ -124,7 +130,7 @@ impl Growth {
     }
 
     /// Lets `why` report that requests wait, because the memory limit allows only `count` instances.
-    pub fn report_shortage(&self, count: usize, waiting: usize) {
+    pub(super) fn report_shortage(&self, count: usize, waiting: usize) {
         let memory = &self.context.memory;
         let each_bytes = memory.used_bytes() / count.max(1) as u64;
         let needed_mib = (memory.limit_bytes() + each_bytes * waiting as u64).div_ceil(1 << 20);
@@ -135,7 +141,7 @@ impl Growth {
     }
 
     /// Creates an instance beside `count` others. The caller reports the failure only if there are none.
-    pub async fn add(&mut self, count: usize) -> Attempt {
+    pub(super) async fn add(&mut self, count: usize) -> Attempt {
         let began = Instant::now();
         let attempt = create(&self.context, &self.component).await;
 
@@ -155,12 +161,12 @@ impl Growth {
         attempt
     }
 
-    pub fn measure_first(&mut self) {
+    pub(super) fn measure_first(&mut self) {
         let used_bytes = self.context.memory.used_bytes();
         self.new_bytes.get_or_insert(used_bytes);
     }
 
-    pub fn report(&self, error: &impl std::fmt::Display) {
+    pub(super) fn report(&self, error: &impl std::fmt::Display) {
         self.context
             .log_error(&format!("minicloud: cannot add an instance: {error}"));
     }

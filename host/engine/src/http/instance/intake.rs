@@ -12,27 +12,27 @@ use std::task::{Context, Waker};
 use crate::cpu::scheduler::Signal;
 use crate::limits::{REQUESTS_BATCH_MAX, REQUESTS_BATCH_STEPS_MAX};
 
-pub struct Intake {
+pub(super) struct Intake {
     /// The number of requests that the current batch still has room for.
     room: AtomicUsize,
 }
 
 impl Intake {
-    pub fn new() -> Intake {
+    pub(super) fn new() -> Intake {
         let room = AtomicUsize::new(REQUESTS_BATCH_MAX);
         Intake { room }
     }
 
-    pub fn has_room(&self) -> bool {
+    pub(super) fn has_room(&self) -> bool {
         self.room.load(Ordering::Relaxed) > 0
     }
 
-    pub fn count_request(&self) {
+    pub(super) fn count_request(&self) {
         self.room.fetch_sub(1, Ordering::Relaxed);
     }
 
     /// Runs the event loop of the store, and starts new batches.
-    pub async fn run<T>(&self, event_loop: impl Future<Output = T>) -> T {
+    pub(super) async fn run<T>(&self, event_loop: impl Future<Output = T>) -> T {
         let mut event_loop = pin!(event_loop);
         let signal = Arc::new(Signal::default());
         let waker = Waker::from(signal.clone());

@@ -20,7 +20,7 @@ use crate::http::admission::Permit;
 
 type Answer = Result<Response, Failure>;
 
-pub struct Job {
+pub(super) struct Job {
     request: Request,
     answer: oneshot::Sender<Answer>,
     permit: Arc<Permit>,
@@ -30,7 +30,7 @@ pub struct Job {
 
 impl Job {
     /// Dropping the receiver cancels the job.
-    pub fn new(
+    pub(super) fn new(
         request: Request,
         permit: Arc<Permit>,
         timeout: Option<Duration>,
@@ -48,12 +48,12 @@ impl Job {
         )
     }
 
-    pub fn is_cancelled(&self) -> bool {
+    pub(super) fn is_cancelled(&self) -> bool {
         self.answer.is_canceled()
     }
 
     /// Calls the guest's handler. An error is a trap. An error code of the guest only goes to the client.
-    pub async fn run(
+    pub(super) async fn run(
         mut self,
         accessor: &Accessor<GuestState>,
         service: &Service,

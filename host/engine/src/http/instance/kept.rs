@@ -22,7 +22,7 @@ use crate::guest::cut_off::Alive;
 use crate::guest::store::TaskContext;
 use crate::http::admission::Permit;
 
-pub struct KeptInstance {
+pub(crate) struct KeptInstance {
     context: Arc<TaskContext>,
     component: Component,
     turn: Arc<Turn>,
@@ -32,14 +32,18 @@ pub struct KeptInstance {
 }
 
 /// Passes requests to the instance. Their queue needs no limit, because each one has a permit.
-pub struct Caller {
+pub(crate) struct Caller {
     jobs: mpsc::UnboundedSender<Job>,
     watchdog: Arc<Watchdog>,
     timeout: Option<Duration>,
 }
 
 impl Caller {
-    pub async fn answer(&self, request: Request, permit: Arc<Permit>) -> Result<Response, Failure> {
+    pub(crate) async fn answer(
+        &self,
+        request: Request,
+        permit: Arc<Permit>,
+    ) -> Result<Response, Failure> {
         let (job, answered) = Job::new(request, permit, self.timeout);
         self.jobs.send(job).ok();
 
@@ -49,7 +53,7 @@ impl Caller {
 }
 
 impl KeptInstance {
-    pub async fn new(
+    pub(crate) async fn new(
         context: Arc<TaskContext>,
         component: Component,
         turn: Arc<Turn>,
@@ -78,7 +82,7 @@ impl KeptInstance {
     }
 
     /// Returns when the caller is gone and the guest has finished, or when an instance cannot be replaced.
-    pub async fn run(mut self) -> Exit {
+    pub(crate) async fn run(mut self) -> Exit {
         loop {
             tokio::select! {
                 biased;

@@ -19,10 +19,10 @@ use crate::error::EngineError;
 use crate::guest::component::Component;
 use crate::guest::store::TaskContext;
 use crate::limits::INSTANCE_QUEUE_CHECK_INTERVAL;
-pub use queue::Queue;
+pub(crate) use queue::Queue;
 use roster::{Demand, Room};
 
-pub struct Pool {
+pub(crate) struct Pool {
     context: Arc<TaskContext>,
     growth: Growth,
     count_max: usize,
@@ -32,7 +32,7 @@ pub struct Pool {
 
 impl Pool {
     /// Creates the first instance, unless a program has done so.
-    pub async fn new(
+    pub(crate) async fn new(
         context: Arc<TaskContext>,
         component: Component,
         count_max: usize,
@@ -53,12 +53,12 @@ impl Pool {
         Ok(pool)
     }
 
-    pub fn queue(&self) -> Arc<Queue> {
+    pub(crate) fn queue(&self) -> Arc<Queue> {
         self.queue.clone()
     }
 
     /// Returns when `connections` and the guests have finished, or when the last instance cannot be replaced.
-    pub async fn run(mut self, connections: impl Future<Output = ()>) -> Exit {
+    pub(crate) async fn run(mut self, connections: impl Future<Output = ()>) -> Exit {
         let (context, queue) = (self.context.clone(), self.queue.clone());
         tokio::select! {
             () = connections => {}

@@ -19,13 +19,13 @@ const START: &str = "start";
 const LIMITS: &str = "server-limits";
 const END: &str = "end-server";
 
-pub enum Ended {
+pub(crate) enum Ended {
     Exit(u8),
     Serve(Box<Serving>),
 }
 
 /// A program that wants the node to pass requests to it.
-pub struct Serving {
+pub(crate) struct Serving {
     /// 0 means the HTTP port of the service.
     pub port: u16,
     /// 0 means as many as the requests need.
@@ -35,11 +35,11 @@ pub struct Serving {
 
 impl Serving {
     /// The scheduler must continue to run the instance with this turn.
-    pub fn turn(&self) -> Arc<Turn> {
+    pub(crate) fn turn(&self) -> Arc<Turn> {
         self.instance.turn.clone()
     }
 
-    pub fn limits(&self) -> Limits {
+    pub(crate) fn limits(&self) -> Limits {
         let server = self.instance.server.as_ref();
         server.map(|it| it.limits).unwrap_or_default()
     }
@@ -48,7 +48,7 @@ impl Serving {
 /// What the command or the settings of a server ask of the node.
 #[derive(Clone, Copy, Default, ComponentType, Lift)]
 #[component(record)]
-pub struct Limits {
+pub(crate) struct Limits {
     /// 0 means no limit.
     #[component(name = "timeout-seconds")]
     timeout_seconds: Option<u32>,
@@ -74,7 +74,7 @@ pub(super) enum Last {
 
 impl Limits {
     /// The inner `None` means no limit.
-    pub fn request_timeout(self) -> Option<Option<Duration>> {
+    pub(crate) fn request_timeout(self) -> Option<Option<Duration>> {
         let seconds = self.timeout_seconds?;
         Some((seconds > 0).then(|| Duration::from_secs(seconds.into())))
     }
@@ -122,7 +122,7 @@ struct Server {
 }
 
 /// The error is a trap, or the exit of the guest.
-pub async fn run_program(
+pub(crate) async fn run_program(
     context: Arc<TaskContext>,
     component: Component,
 ) -> wasmtime::Result<Ended> {

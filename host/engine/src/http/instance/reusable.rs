@@ -29,7 +29,7 @@ use crate::limits::{
     INSTANCE_WAIT_MAX,
 };
 
-pub struct Reusable {
+pub(super) struct Reusable {
     context: Arc<TaskContext>,
     /// Only `resize` uses this.
     growth: tokio::sync::Mutex<Growth>,
@@ -55,14 +55,14 @@ pub struct Reusable {
 }
 
 /// Counts an instance for as long as it exists.
-pub struct Place {
+pub(super) struct Place {
     turns: Arc<Mutex<Vec<Arc<Turn>>>>,
     turn: Arc<Turn>,
 }
 
 impl Reusable {
     /// Creates the first instance, unless a program has done so.
-    pub async fn new(
+    pub(super) async fn new(
         context: Arc<TaskContext>,
         component: Component,
         first: Option<Instance>,
@@ -92,12 +92,12 @@ impl Reusable {
         Ok(instances)
     }
 
-    pub fn waiting_requests(&self) -> usize {
+    pub(super) fn waiting_requests(&self) -> usize {
         self.overdue.len()
     }
 
     /// Waits for an idle instance.
-    pub async fn take(&self) -> Result<(Instance, Place), Failure> {
+    pub(super) async fn take(&self) -> Result<(Instance, Place), Failure> {
         // Idle instances must not keep the memory that a working one has lacked.
         let refusals = self.context.memory.refusals();
         if self.refusals.swap(refusals, Ordering::Relaxed) != refusals {
@@ -115,7 +115,7 @@ impl Reusable {
     }
 
     /// Keeps an instance for the next request, unless it has left work unfinished.
-    pub fn put_back(&self, mut instance: Instance, place: Place) {
+    pub(super) fn put_back(&self, mut instance: Instance, place: Place) {
         if is_clean(instance.store.data_mut().http().table) {
             let now = Instant::now();
             self.idle.lock().push_back((instance, place, now));
@@ -125,7 +125,7 @@ impl Reusable {
     }
 
     /// Adds and drops instances. No request owns this work, so a client that leaves does not abort it.
-    pub async fn resize(&self) -> Infallible {
+    pub(super) async fn resize(&self) -> Infallible {
         let mut growth = self.growth.lock().await;
         loop {
             timeout(IDLE_CHECK_INTERVAL, self.needed.notified())
@@ -235,7 +235,7 @@ impl Reusable {
     }
 
     /// Ends the idle instances one after the other, because the task stops.
-    pub async fn end_all(&self) {
+    pub(super) async fn end_all(&self) {
         let mut ending = std::mem::take(&mut *self.ending.lock());
         while ending.join_next().await.is_some() {}
 

@@ -16,10 +16,10 @@ use crate::guest::store::TaskContext;
 use crate::limits::{INSTANCE_RETRY_DELAY, INSTANCE_WAIT_MAX, START_TIMEOUT};
 
 /// An instance, or the failure for the client and the error for the log.
-pub type Attempt = Result<Instance, (Failure, EngineError)>;
+pub(super) type Attempt = Result<Instance, (Failure, EngineError)>;
 
 #[derive(Default)]
-pub struct RoomQueue {
+pub(super) struct RoomQueue {
     waiting: TaskTracker,
     /// The first request holds this lock, which is fair.
     first: Mutex<()>,
@@ -28,7 +28,7 @@ pub struct RoomQueue {
 
 impl RoomQueue {
     /// Creates an instance as soon as there is room. Each request gets a last attempt at its deadline.
-    pub async fn instance(
+    pub(super) async fn instance(
         &self,
         context: &Arc<TaskContext>,
         component: &Component,
@@ -57,17 +57,17 @@ impl RoomQueue {
         }
     }
 
-    pub fn instance_has_ended(&self) {
+    pub(super) fn instance_has_ended(&self) {
         self.instance_ended.notify_one();
     }
 
-    pub fn len(&self) -> usize {
+    pub(super) fn len(&self) -> usize {
         self.waiting.len()
     }
 }
 
 /// Makes one attempt outside any request, within the CPU limit of the task.
-pub async fn create(context: &Arc<TaskContext>, component: &Component) -> Attempt {
+pub(super) async fn create(context: &Arc<TaskContext>, component: &Component) -> Attempt {
     let (owned, component, turn) = (context.clone(), component.clone(), Turn::new());
     let creating = context.scheduler.run(turn.clone(), async move {
         attempt(&owned, &component, &turn).await

@@ -16,7 +16,7 @@ use crate::limits::BLOCKED_SHARE;
 const CHECKS: u32 = 8;
 
 #[derive(Default)]
-pub struct Watchdog {
+pub(super) struct Watchdog {
     is_needed: AtomicBool,
     /// Whether the instance was able to take a call since the last check.
     was_responsive: AtomicBool,
@@ -28,7 +28,7 @@ struct Client<'a>(&'a Watchdog);
 
 impl Watchdog {
     /// Waits for the answer to a request that has just arrived.
-    pub async fn watch<T>(&self, answer: impl Future<Output = T>) -> T {
+    pub(super) async fn watch<T>(&self, answer: impl Future<Output = T>) -> T {
         self.need();
 
         let client = Client(self);
@@ -37,7 +37,7 @@ impl Watchdog {
         answer
     }
 
-    pub fn record_progress(&self, requests_waiting: usize) {
+    pub(super) fn record_progress(&self, requests_waiting: usize) {
         self.was_responsive.store(true, Ordering::Relaxed);
         if requests_waiting == 0 {
             self.is_needed.store(false, Ordering::Relaxed);
@@ -45,7 +45,7 @@ impl Watchdog {
     }
 
     /// Returns when the instance was needed and blocked for too long, and says so in the log of its task.
-    pub async fn report_blocked(&self, context: &TaskContext) {
+    pub(super) async fn report_blocked(&self, context: &TaskContext) {
         let Some(timeout) = context.spec.request_timeout else {
             return std::future::pending().await;
         };
@@ -72,7 +72,7 @@ impl Watchdog {
         ));
     }
 
-    pub fn need(&self) {
+    pub(super) fn need(&self) {
         if !self.is_needed.swap(true, Ordering::Relaxed) {
             self.needed.notify_one();
         }

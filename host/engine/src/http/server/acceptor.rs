@@ -20,7 +20,7 @@ use crate::limits::{
 };
 use crate::local_http::RequestHead;
 
-pub struct Acceptor {
+pub(super) struct Acceptor {
     listener: ServerListener,
     handler: Arc<Handler>,
     connections: Connections,
@@ -30,7 +30,7 @@ pub struct Acceptor {
 }
 
 impl Acceptor {
-    pub fn new(listener: ServerListener, handler: Arc<Handler>) -> Acceptor {
+    pub(super) fn new(listener: ServerListener, handler: Arc<Handler>) -> Acceptor {
         let (active, idle) = match handler.instances {
             // Further requests wait in the kernel, where they do not fill the processor's cache.
             Instances::Kept(_) => (CONNECTIONS_PER_STEP_MAX, REQUESTS_BATCH_MAX),
@@ -48,7 +48,7 @@ impl Acceptor {
     }
 
     /// Returns when the task is draining or detached, and all connections have ended.
-    pub async fn run(mut self) {
+    pub(super) async fn run(mut self) {
         let mut draining = self.handler.draining.clone();
         let mut draining = pin!(draining.wait_for(|draining| *draining).map(drop));
         poll_fn(|cx| match draining.as_mut().poll(cx) {

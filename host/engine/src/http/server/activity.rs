@@ -15,7 +15,7 @@ use crate::limits::{HTTP_HEAD_BYTES_UNDER_PRESSURE, HTTP_LAG_MAX};
 
 /// The activity of one connection. Clones share it.
 #[derive(Clone)]
-pub struct Activity(Arc<Mutex<State>>);
+pub(super) struct Activity(Arc<Mutex<State>>);
 
 struct State {
     /// The number of [`InUse`] values.
@@ -40,7 +40,7 @@ struct State {
 
 /// How far the response to the current request is.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Stage {
+pub(super) enum Stage {
     Awaited,
     Begun,
 }
@@ -48,7 +48,7 @@ pub enum Stage {
 /// What a connection waits for, and since when. If a task has too many connections, it closes them in
 /// this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Wait {
+pub(super) enum Wait {
     RestOfHead(Instant),
     /// The client sends a body or reads a response too slowly.
     Transfer(Instant),
@@ -58,10 +58,10 @@ pub enum Wait {
 
 /// Marks a connection as in use until it is dropped. The bodies of a request and of its response each
 /// hold one, because either can outlast the other.
-pub struct InUse(Activity);
+pub(super) struct InUse(Activity);
 
 impl Activity {
-    pub fn new() -> Activity {
+    pub(super) fn new() -> Activity {
         Activity(Arc::new(Mutex::new(State {
             in_use: 0,
             upload: Lag::default(),
@@ -78,57 +78,57 @@ impl Activity {
         })))
     }
 
-    pub fn in_use(&self) -> InUse {
+    pub(super) fn in_use(&self) -> InUse {
         self.0.lock().in_use += 1;
         InUse(self.clone())
     }
 
-    pub fn begin_request(&self) -> InUse {
+    pub(super) fn begin_request(&self) -> InUse {
         self.0.lock().response = Some(Stage::Awaited);
         self.in_use()
     }
 
-    pub fn response(&self) -> Option<Stage> {
+    pub(super) fn response(&self) -> Option<Stage> {
         self.0.lock().response
     }
 
-    pub fn mark_duplex(&self) {
+    pub(super) fn mark_duplex(&self) {
         self.0.lock().is_duplex = true;
     }
 
-    pub fn mark_close_delimited(&self) {
+    pub(super) fn mark_close_delimited(&self) {
         self.0.lock().is_close_delimited = true;
     }
 
-    pub fn is_close_delimited(&self) -> bool {
+    pub(super) fn is_close_delimited(&self) -> bool {
         self.0.lock().is_close_delimited
     }
 
     /// Whether the last response is sent, and no part of the next request has arrived.
-    pub fn is_idle(&self) -> bool {
+    pub(super) fn is_idle(&self) -> bool {
         let state = self.0.lock();
         state.response.is_none()
             && state.download.while_waiting().is_none()
             && !matches!(state.wait, Wait::RestOfHead(_))
     }
 
-    pub fn begin_body(&self, upload: Weak<Upload>) {
+    pub(super) fn begin_body(&self, upload: Weak<Upload>) {
         let mut state = self.0.lock();
         state.has_unread_body = true;
         state.body = upload;
     }
 
-    pub fn end_body(&self) {
+    pub(super) fn end_body(&self) {
         self.0.lock().has_unread_body = false;
     }
 
     /// A guest can still have the bodies of earlier requests on this connection.
-    pub fn is_last_body(&self, upload: &Upload) -> bool {
+    pub(super) fn is_last_body(&self, upload: &Upload) -> bool {
         std::ptr::eq(self.0.lock().body.as_ptr(), upload)
     }
 
     /// Takes the body of the last request away from the guest.
-    pub fn revoke_body(&self) {
+    pub(super) fn revoke_body(&self) {
         let body = self.0.lock().body.upgrade();
         if let Some(body) = body {
             body.revoke();
@@ -136,22 +136,22 @@ impl Activity {
     }
 
     /// Records that the guest waits for more of the request's body.
-    pub fn start_waiting_for_body(&self) {
+    pub(super) fn start_waiting_for_body(&self) {
         self.0.lock().upload.start_waiting();
     }
 
-    pub fn stop_waiting_for_body(&self) {
+    pub(super) fn stop_waiting_for_body(&self) {
         let mut state = self.0.lock();
         state.upload.stop_waiting();
         state.body_read_at = Some(Instant::now());
     }
 
-    pub fn has_unread_body(&self) -> bool {
+    pub(super) fn has_unread_body(&self) -> bool {
         self.0.lock().has_unread_body
     }
 
     /// Returns `None` while the connection handles a request, unless its client is too slow.
-    pub fn wait(&self) -> Option<Wait> {
+    pub(super) fn wait(&self) -> Option<Wait> {
         let state = self.0.lock();
         let download = state.download.while_waiting();
         if state.in_use == 0 && download.is_none() {
@@ -169,7 +169,7 @@ impl Activity {
     }
 
     /// Records an attempt to send a part of the response.
-    pub fn sent(&self, bytes: Poll<usize>) {
+    pub(super) fn sent(&self, bytes: Poll<usize>) {
         let mut state = self.0.lock();
         let Poll::Ready(bytes) = bytes else {
             return state.download.start_waiting();
@@ -184,7 +184,7 @@ impl Activity {
         state.download.transferred(bytes);
     }
 
-    pub fn received(&self, bytes: usize) {
+    pub(super) fn received(&self, bytes: usize) {
         let mut state = self.0.lock();
         if state.in_use > 0 {
             state.upload.transferred(bytes);
@@ -199,7 +199,7 @@ impl Activity {
         state.head_bytes += bytes;
     }
 
-    pub fn has_large_incomplete_head(&self) -> bool {
+    pub(super) fn has_large_incomplete_head(&self) -> bool {
         let state = self.0.lock();
         let is_incomplete = state.in_use == 0 && matches!(state.wait, Wait::RestOfHead(_));
         is_incomplete && state.head_bytes >= HTTP_HEAD_BYTES_UNDER_PRESSURE
@@ -207,11 +207,11 @@ impl Activity {
 }
 
 impl Wait {
-    pub fn is_for_request(self) -> bool {
+    pub(super) fn is_for_request(self) -> bool {
         matches!(self, Wait::FirstRequest(_) | Wait::NextRequest(_))
     }
 
-    pub fn since(self) -> Instant {
+    pub(super) fn since(self) -> Instant {
         match self {
             Wait::RestOfHead(since)
             | Wait::Transfer(since)
@@ -222,12 +222,12 @@ impl Wait {
 }
 
 impl InUse {
-    pub fn begin_response(&self) {
+    pub(super) fn begin_response(&self) {
         let InUse(Activity(state)) = self;
         state.lock().response = Some(Stage::Begun);
     }
 
-    pub fn end_response(&self) {
+    pub(super) fn end_response(&self) {
         let InUse(Activity(state)) = self;
         state.lock().response = None;
     }

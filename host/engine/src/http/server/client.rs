@@ -12,7 +12,7 @@ use minicloud_net::{Accepted, TaskNet};
 /// The origin of a request: the addresses that the client claims, followed by its real address.
 const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 
-pub struct Client {
+pub(super) struct Client {
     address: IpAddr,
     /// Whether the peer is a node that forwards the requests of a route.
     pub is_route: bool,
@@ -23,7 +23,7 @@ pub struct Client {
 }
 
 impl Client {
-    pub fn new(connection: &Accepted, net: &TaskNet) -> Client {
+    pub(super) fn new(connection: &Accepted, net: &TaskNet) -> Client {
         let address = connection.remote().ip().to_canonical();
         let text = HeaderValue::try_from(address.to_string());
         Client {
@@ -34,7 +34,7 @@ impl Client {
         }
     }
 
-    pub fn scheme(&self) -> Scheme {
+    pub(super) fn scheme(&self) -> Scheme {
         if self.is_route {
             Scheme::HTTPS
         } else {
@@ -43,7 +43,7 @@ impl Client {
     }
 
     /// Returns the address from which a request came, and makes sure that its headers name it.
-    pub fn identify(&self, headers: &mut HeaderMap) -> IpAddr {
+    pub(super) fn identify(&self, headers: &mut HeaderMap) -> IpAddr {
         if !self.is_route {
             self.append_to(headers);
             return self.address;

@@ -16,19 +16,19 @@ const CHUNK_BYTES: usize = 16 << 10;
 
 /// A socket whose sending direction has ended.
 #[derive(Default)]
-pub struct Closing {
+pub(super) struct Closing {
     /// Only exists if the client is sending.
     timer: Option<Pin<Box<Sleep>>>,
 }
 
 impl Closing {
-    pub fn expect_more_data(&mut self) {
+    pub(super) fn expect_more_data(&mut self) {
         self.timer
             .get_or_insert_with(|| Box::pin(sleep(HTTP_CLOSE_TIMEOUT)));
     }
 
     /// Discards data. Ready when the socket can be closed.
-    pub fn poll(&mut self, cx: &mut Context<'_>, socket: &mut Accepted) -> Poll<()> {
+    pub(super) fn poll(&mut self, cx: &mut Context<'_>, socket: &mut Accepted) -> Poll<()> {
         let mut chunk = [MaybeUninit::uninit(); CHUNK_BYTES];
         loop {
             if let Some(timer) = &mut self.timer

@@ -17,7 +17,7 @@ use crate::limits::{
     HTTP_LAG_CHECK_INTERVAL, HTTP_WAIT_MIN,
 };
 
-pub struct Connections {
+pub(super) struct Connections {
     handler: Arc<Handler>,
     open: FutureSet<Connection>,
     lag_check: Timer,
@@ -29,7 +29,7 @@ struct Connection {
 }
 
 impl Connections {
-    pub fn new(handler: Arc<Handler>) -> Connections {
+    pub(super) fn new(handler: Arc<Handler>) -> Connections {
         Connections {
             handler,
             open: FutureSet::new(|connection| connection.activity.response().is_some()),
@@ -38,7 +38,7 @@ impl Connections {
     }
 
     /// The connections of a task with one WASI 0.3 instance stay with it. Others can run on all threads.
-    pub fn add(&mut self, activity: Activity, serving: BoxFuture<'static, ()>) {
+    pub(super) fn add(&mut self, activity: Activity, serving: BoxFuture<'static, ()>) {
         let (spawned, serving) = match self.handler.instances {
             Instances::Kept(_) => (None, serving),
             Instances::Pooled(_) | Instances::Fresh(_) => {
@@ -50,7 +50,7 @@ impl Connections {
     }
 
     /// Runs some of the connections that have work. Ready if none is open.
-    pub fn poll(&mut self, cx: &mut Context<'_>, size: StepSize) -> Poll<()> {
+    pub(super) fn poll(&mut self, cx: &mut Context<'_>, size: StepSize) -> Poll<()> {
         while self.open.poll(cx, size).is_pending() {
             ready!(self.lag_check.poll(cx, HTTP_LAG_CHECK_INTERVAL));
             self.close_slowest(self.handler.requests_waiting());
@@ -59,7 +59,7 @@ impl Connections {
     }
 
     /// Closes some connections if the limit is reached. Returns whether there is room for another one.
-    pub fn make_room(&mut self) -> bool {
+    pub(super) fn make_room(&mut self) -> bool {
         if self.has_room() {
             return true;
         }

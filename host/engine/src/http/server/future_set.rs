@@ -12,7 +12,7 @@ use tokio::task::coop;
 use super::run_queue::{Lane, RunQueue, SlotWaker, StepSize};
 
 /// Each future has a label of the type `T`.
-pub struct FutureSet<T> {
+pub(super) struct FutureSet<T> {
     slots: Vec<Option<Member<T>>>,
     free_slots: Vec<usize>,
     queue: Arc<RunQueue>,
@@ -29,7 +29,7 @@ struct Member<T> {
 }
 
 impl<T> FutureSet<T> {
-    pub fn new(is_active: fn(&T) -> bool) -> FutureSet<T> {
+    pub(super) fn new(is_active: fn(&T) -> bool) -> FutureSet<T> {
         FutureSet {
             slots: Vec::new(),
             free_slots: Vec::new(),
@@ -39,12 +39,12 @@ impl<T> FutureSet<T> {
         }
     }
 
-    pub fn len(&self) -> usize {
+    pub(super) fn len(&self) -> usize {
         self.slots.len() - self.free_slots.len()
     }
 
     /// Adds a future. The caller must poll the set afterwards.
-    pub fn insert(&mut self, label: T, future: BoxFuture<'static, ()>) {
+    pub(super) fn insert(&mut self, label: T, future: BoxFuture<'static, ()>) {
         let slot = self.free_slots.pop().unwrap_or_else(|| {
             self.slots.push(None);
             self.slots.len() - 1
@@ -59,25 +59,25 @@ impl<T> FutureSet<T> {
     }
 
     /// Returns the slot and the label of each future.
-    pub fn labels(&self) -> impl Iterator<Item = (usize, &T)> {
+    pub(super) fn labels(&self) -> impl Iterator<Item = (usize, &T)> {
         let slots = self.slots.iter().enumerate();
         slots.filter_map(|(slot, member)| Some((slot, &member.as_ref()?.label)))
     }
 
     /// Reports whether a future waits for its turn.
-    pub fn is_woken(&self, slot: usize) -> bool {
+    pub(super) fn is_woken(&self, slot: usize) -> bool {
         let member = self.slots[slot].as_ref();
         member.is_some_and(|member| member.waker.is_woken())
     }
 
-    pub fn remove(&mut self, slot: usize) {
+    pub(super) fn remove(&mut self, slot: usize) {
         if self.slots[slot].take().is_some() {
             self.free_slots.push(slot);
         }
     }
 
     /// Runs one step, or the rest of the last one. Ready if the set is empty.
-    pub fn poll(&mut self, cx: &mut Context<'_>, size: StepSize) -> Poll<()> {
+    pub(super) fn poll(&mut self, cx: &mut Context<'_>, size: StepSize) -> Poll<()> {
         if self.step.is_empty() {
             self.queue.take_step(size, &mut self.step);
         }

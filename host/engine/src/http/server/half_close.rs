@@ -17,7 +17,7 @@ use crate::limits::{HALF_CLOSE_PAUSE_MAX, HALF_CLOSE_PROBE_DELAY};
 const RESPONSE_START: &[u8] = b"HTTP/1.";
 
 #[derive(Default)]
-pub struct HalfClose {
+pub(super) struct HalfClose {
     /// The number of bytes of the next response that were sent in advance.
     sent_bytes: usize,
     /// Only exists after the end of the client's data. It belongs to this stage of the response.
@@ -26,7 +26,7 @@ pub struct HalfClose {
 
 impl HalfClose {
     /// Ready when the client is gone. The server must have written everything that it has.
-    pub fn poll_gone(
+    pub(super) fn poll_gone(
         &mut self,
         cx: &mut Context<'_>,
         connection: &mut Accepted,
@@ -54,7 +54,7 @@ impl HalfClose {
     }
 
     /// Returns how many bytes of a write were sent in advance, if any.
-    pub fn before_write(&mut self, slices: &[IoSlice<'_>]) -> Option<usize> {
+    pub(super) fn before_write(&mut self, slices: &[IoSlice<'_>]) -> Option<usize> {
         self.timer = None;
         if self.sent_bytes == 0 {
             return None;

@@ -22,7 +22,7 @@ use crate::http::instance::Instances;
 use crate::limits::{HTTP_IDLE_TIMEOUT, HTTP_IDLE_TIMEOUT_MIN, HTTP_POOL_IDLE_MAX};
 
 /// What the connections of a task share.
-pub struct Handler {
+pub(super) struct Handler {
     pub context: Arc<TaskContext>,
     pub admission: Arc<Admission>,
     pub instances: Instances,
@@ -33,7 +33,7 @@ pub struct Handler {
 
 impl Handler {
     /// Dropping the future cancels the request.
-    pub async fn answer(
+    pub(super) async fn answer(
         &self,
         client: &Client,
         mut request: Request,
@@ -67,7 +67,7 @@ impl Handler {
 
     /// Returns how long a connection stays open without a request. It would otherwise keep its task awake for
     /// much longer than a short idle timeout.
-    pub fn keep_alive(&self, connection: &Accepted) -> Duration {
+    pub(super) fn keep_alive(&self, connection: &Accepted) -> Duration {
         // The client must give up the connection first, or its next request could meet the close.
         let least = match connection.routed() {
             Some(_) => HTTP_IDLE_TIMEOUT_MIN,
@@ -80,7 +80,7 @@ impl Handler {
     }
 
     /// Returns the number of requests that wait for a permit, or for room for their instances.
-    pub fn requests_waiting(&self) -> usize {
+    pub(super) fn requests_waiting(&self) -> usize {
         let queued = self.admission.counts().queued as usize;
         match &self.instances {
             Instances::Kept(_) | Instances::Pooled(_) => queued,

@@ -23,7 +23,7 @@ use super::response_body::ResponseBody;
 use super::watched::Watched;
 use crate::limits::{DRAIN_LINGER, HTTP_BUFFER_BYTES_MAX};
 
-pub async fn serve(handler: Arc<Handler>, connection: Accepted, activity: Activity) {
+pub(super) async fn serve(handler: Arc<Handler>, connection: Accepted, activity: Activity) {
     let aborted = pin!(connection.aborted());
     let idle = pin!(activity.has_been_idle(handler.keep_alive(&connection)));
     tokio::select! {
@@ -97,7 +97,7 @@ fn announce_close(response: &mut Response<ResponseBody>, request_version: Versio
 
 /// Returns when the client has had time to send its next request, and has sent none. The response to
 /// such a request would end the connection.
-pub async fn linger(activity: &Activity) {
+pub(super) async fn linger(activity: &Activity) {
     loop {
         let was_idle = activity.is_idle();
         tokio::time::sleep(DRAIN_LINGER).await;

@@ -31,7 +31,7 @@ use crate::limits::{
 };
 use incoming::Incoming;
 
-pub async fn serve(handler: Arc<Handler>, connection: Accepted, activity: Activity) {
+pub(super) async fn serve(handler: Arc<Handler>, connection: Accepted, activity: Activity) {
     activity.mark_duplex();
     let idle = pin!(activity.has_been_idle(handler.keep_alive(&connection)));
 

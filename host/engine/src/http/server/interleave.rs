@@ -18,7 +18,7 @@ use crate::cpu::scheduler::{Signal, Turn};
 use crate::limits::CONNECTIONS_DELAY_MAX;
 
 /// Returns when `instance` has ended.
-pub async fn interleave<T>(
+pub(super) async fn interleave<T>(
     connections: impl Future<Output = ()>,
     instance: impl Future<Output = T>,
     turn: &Turn,

@@ -9,31 +9,31 @@ use tokio::time::Instant;
 use crate::limits::HTTP_BYTES_PER_SECOND_MIN;
 
 #[derive(Default)]
-pub struct Lag {
+pub(super) struct Lag {
     /// The lag before the current wait.
     earlier: Duration,
     waiting_since: Option<Instant>,
 }
 
 impl Lag {
-    pub fn start_waiting(&mut self) {
+    pub(super) fn start_waiting(&mut self) {
         self.waiting_since.get_or_insert_with(Instant::now);
     }
 
-    pub fn stop_waiting(&mut self) {
+    pub(super) fn stop_waiting(&mut self) {
         self.earlier = self.total();
         self.waiting_since = None;
     }
 
     /// Reduces the lag. This does not end a wait, because a guest can get nothing from these bytes.
-    pub fn transferred(&mut self, bytes: usize) {
+    pub(super) fn transferred(&mut self, bytes: usize) {
         let allowed = Duration::from_secs(bytes as u64) / HTTP_BYTES_PER_SECOND_MIN;
         self.earlier = self.total().saturating_sub(allowed);
         self.waiting_since = self.waiting_since.map(|_| Instant::now());
     }
 
     /// Returns the lag if the task is waiting for the client now.
-    pub fn while_waiting(&self) -> Option<Duration> {
+    pub(super) fn while_waiting(&self) -> Option<Duration> {
         self.waiting_since.map(|_| self.total())
     }
 

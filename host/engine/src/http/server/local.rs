@@ -25,7 +25,7 @@ use crate::local_http::{
 /// Revokes the body of the request when it is dropped. The guest owns that end of the connection.
 struct Interruption(Option<Activity>);
 
-pub async fn serve(
+pub(super) async fn serve(
     handler: Arc<Handler>,
     head: Box<RequestHead>,
     connection: Accepted,
@@ -125,7 +125,7 @@ fn response_head(response: &Response<ResponseBody>) -> ResponseHead {
 }
 
 /// RFC 9110, section 6.4.1.
-pub fn has_body(method: &Method, status: StatusCode) -> bool {
+pub(super) fn has_body(method: &Method, status: StatusCode) -> bool {
     method != Method::HEAD
         && !status.is_informational()
         && status != StatusCode::NO_CONTENT

@@ -14,7 +14,7 @@ struct EventWaker {
 }
 
 /// Polls `event` again only if it was woken itself, or if its owner has a new waker.
-pub fn rare_event<F: Future>(mut event: Pin<&mut F>) -> impl Future<Output = F::Output> {
+pub(super) fn rare_event<F: Future>(mut event: Pin<&mut F>) -> impl Future<Output = F::Output> {
     let mut last: Option<Arc<EventWaker>> = None;
 
     poll_fn(move |cx| {

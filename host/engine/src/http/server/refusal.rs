@@ -8,7 +8,7 @@ use minicloud_net::monitor::Cause;
 use super::response_body::Content;
 use crate::http::instance::Failure;
 
-pub enum Refusal {
+pub(super) enum Refusal {
     BadRequest,
     QueueFull,
     Timeout(Duration),
@@ -16,7 +16,7 @@ pub enum Refusal {
 }
 
 impl Refusal {
-    pub fn response(self) -> Response<Content> {
+    pub(super) fn response(self) -> Response<Content> {
         let status = self.status();
         let mut response = Response::new(Content::Host(Some((self.text() + "\n").into())));
         *response.status_mut() = status;
@@ -33,7 +33,7 @@ impl Refusal {
     }
 
     /// Returns `None` if the status says all that the node knows.
-    pub fn cause(&self) -> Option<Cause> {
+    pub(super) fn cause(&self) -> Option<Cause> {
         match self {
             Refusal::QueueFull => Some(Cause::QueueFull),
             Refusal::Timeout(_) => Some(Cause::Timeout),

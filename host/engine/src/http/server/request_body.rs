@@ -13,10 +13,10 @@ use wasmtime_wasi_http::{Error, WasiBody};
 
 use super::activity::{Activity, InUse};
 
-pub struct RequestBody(Arc<Upload>);
+pub(super) struct RequestBody(Arc<Upload>);
 
 /// What the guest and the server share of a body.
-pub struct Upload {
+pub(super) struct Upload {
     /// `None` if the body is revoked.
     source: Mutex<Option<(WasiBody, InUse)>>,
     activity: Activity,
@@ -24,7 +24,7 @@ pub struct Upload {
 }
 
 impl RequestBody {
-    pub fn watch(
+    pub(super) fn watch(
         body: impl Body<Data = Bytes, Error = Error> + Send + 'static,
         activity: &Activity,
     ) -> WasiBody {
@@ -44,7 +44,7 @@ impl RequestBody {
 
 impl Upload {
     /// Drops the source. Further reads of the guest fail.
-    pub fn revoke(&self) {
+    pub(super) fn revoke(&self) {
         let source = self.source.lock().take();
         if source.is_some() && self.activity.is_last_body(self) {
             self.activity.stop_waiting_for_body();

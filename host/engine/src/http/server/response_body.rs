@@ -10,12 +10,12 @@ use wasmtime_wasi_http::{Error, WasiBody};
 use super::activity::InUse;
 use crate::http::admission::Permit;
 
-pub struct ResponseBody {
+pub(super) struct ResponseBody {
     content: Content,
     in_use: InUse,
 }
 
-pub enum Content {
+pub(super) enum Content {
     /// The guest's response holds the permit of the request until its end.
     Guest {
         body: WasiBody,
@@ -25,7 +25,7 @@ pub enum Content {
 }
 
 impl ResponseBody {
-    pub fn new(content: Content, in_use: InUse) -> ResponseBody {
+    pub(super) fn new(content: Content, in_use: InUse) -> ResponseBody {
         in_use.begin_response();
         ResponseBody { content, in_use }
     }

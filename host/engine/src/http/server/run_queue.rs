@@ -15,25 +15,25 @@ const POLLING: u8 = 2;
 const WOKEN: u8 = 3;
 
 #[derive(Default)]
-pub struct RunQueue {
+pub(super) struct RunQueue {
     lanes: Mutex<[VecDeque<usize>; 2]>,
     owner: AtomicWaker,
 }
 
 #[derive(Clone, Copy)]
-pub enum Lane {
+pub(super) enum Lane {
     Active,
     Idle,
 }
 
 /// How many futures one step takes from each lane.
 #[derive(Clone, Copy)]
-pub struct StepSize {
+pub(super) struct StepSize {
     pub active: usize,
     pub idle: usize,
 }
 
-pub struct SlotWaker {
+pub(super) struct SlotWaker {
     slot: usize,
     state: AtomicU8,
     queue: Arc<RunQueue>,
@@ -41,7 +41,7 @@ pub struct SlotWaker {
 
 impl RunQueue {
     /// Queues a new future, and returns its waker.
-    pub fn add(self: &Arc<Self>, slot: usize) -> Arc<SlotWaker> {
+    pub(super) fn add(self: &Arc<Self>, slot: usize) -> Arc<SlotWaker> {
         self.push(slot, Lane::Idle);
         Arc::new(SlotWaker {
             slot,
@@ -50,14 +50,14 @@ impl RunQueue {
         })
     }
 
-    pub fn take_step(&self, size: StepSize, step: &mut VecDeque<usize>) {
+    pub(super) fn take_step(&self, size: StepSize, step: &mut VecDeque<usize>) {
         let [active, idle] = &mut *self.lanes.lock();
         step.extend(active.drain(..size.active.min(active.len())));
         step.extend(idle.drain(..size.idle.min(idle.len())));
     }
 
     /// Ready if a slot is queued.
-    pub fn poll_ready(&self, cx: &mut Context<'_>) -> Poll<()> {
+    pub(super) fn poll_ready(&self, cx: &mut Context<'_>) -> Poll<()> {
         self.owner.register(cx.waker());
         match self.lanes.lock().iter().all(VecDeque::is_empty) {
             true => Poll::Pending,
@@ -71,17 +71,17 @@ impl RunQueue {
 }
 
 impl SlotWaker {
-    pub fn is_woken(&self) -> bool {
+    pub(super) fn is_woken(&self) -> bool {
         self.state.load(Ordering::Acquire) == WOKEN
     }
 
-    pub fn begin_poll(&self) {
+    pub(super) fn begin_poll(&self) {
         // Unlike a store, this makes the poll see the reasons for earlier wake-ups.
         self.state.swap(POLLING, Ordering::AcqRel);
     }
 
     /// Sets the lane for the next wake-up, which may have come during the poll.
-    pub fn end_poll(&self, lane: Lane) {
+    pub(super) fn end_poll(&self, lane: Lane) {
         let state = &self.state;
         let waits =
             state.compare_exchange(POLLING, lane as u8, Ordering::AcqRel, Ordering::Acquire);

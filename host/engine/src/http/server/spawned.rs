@@ -10,11 +10,11 @@ use tokio_util::task::AbortOnDropHandle;
 
 use crate::cpu::scheduler::Signal;
 
-pub struct Spawned(Arc<Signal>);
+pub(super) struct Spawned(Arc<Signal>);
 
 impl Spawned {
     /// Also returns a future that ends with the task. Dropping that future aborts the task.
-    pub fn start(mut serving: BoxFuture<'static, ()>) -> (Spawned, BoxFuture<'static, ()>) {
+    pub(super) fn start(mut serving: BoxFuture<'static, ()>) -> (Spawned, BoxFuture<'static, ()>) {
         let signal = Arc::new(Signal::default());
         let spawned = Spawned(signal.clone());
         let waker = Waker::from(signal.clone());
@@ -36,7 +36,7 @@ impl Spawned {
     }
 
     /// Reports whether the task runs or waits for a thread.
-    pub fn has_work(&self) -> bool {
+    pub(super) fn has_work(&self) -> bool {
         !self.0.is_waiting()
     }
 }

@@ -6,14 +6,14 @@ use std::time::Duration;
 use tokio::time::{Sleep, sleep};
 
 #[derive(Default)]
-pub struct Timer(Option<Pin<Box<Sleep>>>);
+pub(super) struct Timer(Option<Pin<Box<Sleep>>>);
 
 impl Timer {
-    pub fn is_running(&self) -> bool {
+    pub(super) fn is_running(&self) -> bool {
         self.0.is_some()
     }
 
-    pub fn poll(&mut self, cx: &mut Context<'_>, interval: Duration) -> Poll<()> {
+    pub(super) fn poll(&mut self, cx: &mut Context<'_>, interval: Duration) -> Poll<()> {
         let timer = self.0.get_or_insert_with(|| Box::pin(sleep(interval)));
         ready!(timer.as_mut().poll(cx));
         self.0 = None;

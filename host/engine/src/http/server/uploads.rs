@@ -16,7 +16,7 @@ use wasmtime_wasi_http::{Error, WasiBody};
 use crate::limits::{UPLOAD_BUFFER_BYTES_MAX, UPLOAD_BUFFERS_BYTES_MAX};
 
 /// The memory for the bodies of one task. Each permit is a byte.
-pub struct Uploads(Arc<Semaphore>);
+pub(super) struct Uploads(Arc<Semaphore>);
 
 /// A body whose beginning has arrived.
 struct Received {
@@ -27,12 +27,12 @@ struct Received {
 }
 
 impl Uploads {
-    pub fn new() -> Uploads {
+    pub(super) fn new() -> Uploads {
         Uploads(Arc::new(Semaphore::new(UPLOAD_BUFFERS_BYTES_MAX)))
     }
 
     /// Returns when the body has ended or failed, or has reached a limit. The result reads like the original.
-    pub async fn receive(&self, mut body: WasiBody) -> WasiBody {
+    pub(super) async fn receive(&self, mut body: WasiBody) -> WasiBody {
         // The data is copied, because a small frame can keep a large buffer of its connection alive.
         let (mut data, mut memory) = (BytesMut::new(), None);
         let last = loop {

@@ -17,7 +17,7 @@ use crate::limits::HTTP_HEAD_TIMEOUT;
 
 /// A connection that records its activity. A read fails if the head of a request takes too long, or if
 /// it is large while the task is short of memory.
-pub struct Watched {
+pub(super) struct Watched {
     net: TaskNet,
     connection: Accepted,
     activity: Activity,
@@ -29,7 +29,7 @@ pub struct Watched {
 }
 
 impl Watched {
-    pub fn new(connection: Accepted, activity: Activity, net: TaskNet) -> Watched {
+    pub(super) fn new(connection: Accepted, activity: Activity, net: TaskNet) -> Watched {
         Watched {
             net,
             connection,

@@ -18,11 +18,11 @@ use crate::load::config::{self, Allocation};
 use crate::memory::capacity::host_memory_bytes;
 
 /// The exit code for an invalid component. Standard error contains the reason.
-pub const INVALID: u8 = 3;
+pub(super) const INVALID: u8 = 3;
 /// The environment variable that selects the allocation by its name.
-pub const ALLOCATION: &str = "MINICLOUD_COMPILE_FOR";
+pub(super) const ALLOCATION: &str = "MINICLOUD_COMPILE_FOR";
 /// If this environment variable is set, the compiler leaves one core to the tasks.
-pub const LEAVE_CORE: &str = "MINICLOUD_COMPILE_LEAVE_CORE";
+pub(super) const LEAVE_CORE: &str = "MINICLOUD_COMPILE_LEAVE_CORE";
 
 /// Compiles a component for the engine that has started this process. See `CompilerCommand`.
 pub fn run_compiler() -> ExitCode {
@@ -37,7 +37,7 @@ pub fn run_compiler() -> ExitCode {
 }
 
 /// Returns the memory limit for compiling a component of this size.
-pub fn memory_bytes_max(component_bytes: usize) -> u64 {
+pub(super) fn memory_bytes_max(component_bytes: usize) -> u64 {
     let by_size = COMPILER_MEMORY_PER_BYTE * component_bytes as u64;
     COMPILER_MEMORY_BYTES_MIN + by_size.min(host_memory_bytes() / COMPILER_MEMORY_SHARE)
 }

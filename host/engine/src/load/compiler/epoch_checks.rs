@@ -26,7 +26,7 @@ type Edits = BTreeMap<usize, Edit>;
 
 /// Returns the component with the checks. An invalid component is returned unchanged, so that
 /// wasmtime reports its error.
-pub fn add(component: &[u8]) -> Cow<'_, [u8]> {
+pub(super) fn add(component: &[u8]) -> Cow<'_, [u8]> {
     let edits = plan(component).unwrap_or_default();
     if edits.is_empty() {
         return Cow::Borrowed(component);

@@ -13,7 +13,7 @@ use crate::error::EngineError;
 use crate::limits::{COMPILATIONS_LONG_MAX, COMPILATIONS_SHORT_MAX};
 use crate::load::config::Allocation;
 
-pub struct Queue {
+pub(crate) struct Queue {
     command: CompilerCommand,
     pulse: Arc<Pulse>,
     short: Permits,
@@ -29,7 +29,7 @@ struct Permits {
 struct Permit<'a>(&'a Permits);
 
 impl Queue {
-    pub fn new(command: CompilerCommand, pulse: Arc<Pulse>) -> Queue {
+    pub(crate) fn new(command: CompilerCommand, pulse: Arc<Pulse>) -> Queue {
         Queue {
             command,
             pulse,
@@ -38,7 +38,7 @@ impl Queue {
         }
     }
 
-    pub fn compile(
+    pub(crate) fn compile(
         &self,
         allocation: Allocation,
         read: impl Fn() -> Result<Vec<u8>, EngineError>,

@@ -13,7 +13,7 @@ use crate::limits::{RECYCLED_MEMORY_BYTES_MAX, RECYCLED_RESIDENT_BYTES_MAX};
 /// No supported system has smaller pages.
 const PAGE_BYTES_MIN: usize = 4 << 10;
 
-pub struct Mapping {
+pub(super) struct Mapping {
     base: *mut u8,
     shape: Shape,
     /// All bytes after these are zero.
@@ -24,7 +24,7 @@ pub struct Mapping {
 
 /// The sizes of a mapping. Both are multiples of the page size.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub struct Shape {
+pub(super) struct Shape {
     pub capacity_bytes: usize,
     pub guard_bytes: usize,
 }
@@ -35,7 +35,7 @@ unsafe impl Send for Mapping {}
 unsafe impl Sync for Mapping {}
 
 impl Mapping {
-    pub fn new(shape: Shape) -> io::Result<Mapping> {
+    pub(super) fn new(shape: Shape) -> io::Result<Mapping> {
         let (bytes, flags) = (shape.total_bytes(), MapFlags::PRIVATE | MapFlags::NORESERVE);
         // SAFETY: the kernel chooses unused addresses.
         let start = unsafe { mmap_anonymous(null_mut(), bytes, ProtFlags::empty(), flags)? };
@@ -48,20 +48,20 @@ impl Mapping {
         })
     }
 
-    pub fn base(&self) -> *mut u8 {
+    pub(super) fn base(&self) -> *mut u8 {
         self.base
     }
 
-    pub fn shape(&self) -> Shape {
+    pub(super) fn shape(&self) -> Shape {
         self.shape
     }
 
-    pub fn accessible_bytes(&self) -> usize {
+    pub(super) fn accessible_bytes(&self) -> usize {
         self.accessible_bytes
     }
 
     /// Changes the size of the accessible part. Before it shrinks, the mapping must be cleared.
-    pub fn resize(&mut self, bytes: usize) -> io::Result<()> {
+    pub(super) fn resize(&mut self, bytes: usize) -> io::Result<()> {
         if bytes > self.shape.capacity_bytes || !bytes.is_multiple_of(page_size()) {
             return Err(io::ErrorKind::InvalidInput.into());
         }
@@ -88,7 +88,7 @@ impl Mapping {
     ///
     /// Each page is either overwritten or discarded. The report of the kernel only chooses between the two,
     /// so a page is also cleared if it is swapped out meanwhile.
-    pub fn clear(&mut self) -> io::Result<()> {
+    pub(super) fn clear(&mut self) -> io::Result<()> {
         let examined_bytes = self.accessible_bytes.min(RECYCLED_MEMORY_BYTES_MAX);
         let mut residence = [0_u8; RECYCLED_MEMORY_BYTES_MAX / PAGE_BYTES_MIN];
         let residence = &mut residence[..examined_bytes.div_ceil(page_size())];
@@ -122,7 +122,7 @@ impl Mapping {
     }
 
     /// Sets all bytes to zero, and returns all pages to the kernel.
-    pub fn release_pages(&mut self) -> io::Result<()> {
+    pub(super) fn release_pages(&mut self) -> io::Result<()> {
         // Pages that were kept can lie outside the accessible part by now.
         let bytes = self.accessible_bytes.max(RECYCLED_MEMORY_BYTES_MAX);
         self.discard(0..bytes.min(self.shape.capacity_bytes))

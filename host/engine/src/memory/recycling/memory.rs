@@ -11,12 +11,12 @@ use wasmtime::{LinearMemory, MemoryCreator, MemoryType};
 use super::mapping::{Mapping, Shape};
 use super::shelf::{Lease, Shelf};
 
-pub struct RecycledMemories(Arc<Shelf>);
+pub(crate) struct RecycledMemories(Arc<Shelf>);
 
 struct Memory(Lease);
 
 impl RecycledMemories {
-    pub fn new() -> RecycledMemories {
+    pub(crate) fn new() -> RecycledMemories {
         RecycledMemories(Shelf::new(Mapping::clear))
     }
 }

@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 use super::mapping::{Mapping, Shape};
 use crate::limits::{RECYCLED_COLD_MAX, RECYCLED_USES_MAX, RECYCLED_WARM_MAX};
 
-pub struct Shelf {
+pub(super) struct Shelf {
     /// Prepares a mapping that keeps its pages for its next user.
     prepare: fn(&mut Mapping) -> io::Result<()>,
     /// The mappings that have pages, and how often each was used since it had none.
@@ -16,7 +16,7 @@ pub struct Shelf {
 }
 
 /// A mapping that returns to its shelf when it is dropped.
-pub struct Lease {
+pub(super) struct Lease {
     /// `None` only while the lease is dropped.
     mapping: Option<Mapping>,
     uses: u32,
@@ -24,7 +24,7 @@ pub struct Lease {
 }
 
 impl Shelf {
-    pub fn new(prepare: fn(&mut Mapping) -> io::Result<()>) -> Arc<Shelf> {
+    pub(super) fn new(prepare: fn(&mut Mapping) -> io::Result<()>) -> Arc<Shelf> {
         Arc::new(Shelf {
             prepare,
             warm: Mutex::new(Vec::with_capacity(RECYCLED_WARM_MAX)),
@@ -32,7 +32,11 @@ impl Shelf {
         })
     }
 
-    pub fn take(self: &Arc<Self>, shape: Shape, accessible_bytes: usize) -> io::Result<Lease> {
+    pub(super) fn take(
+        self: &Arc<Self>,
+        shape: Shape,
+        accessible_bytes: usize,
+    ) -> io::Result<Lease> {
         let warm = self.warm.lock().pop();
         let unused = warm.or_else(|| Some((self.cold.lock().pop()?, 0)));
         let (mut mapping, uses) = match unused {
@@ -70,11 +74,11 @@ impl Shelf {
 }
 
 impl Lease {
-    pub fn mapping(&self) -> &Mapping {
+    pub(super) fn mapping(&self) -> &Mapping {
         self.mapping.as_ref().expect("the lease is not dropped")
     }
 
-    pub fn mapping_mut(&mut self) -> &mut Mapping {
+    pub(super) fn mapping_mut(&mut self) -> &mut Mapping {
         self.mapping.as_mut().expect("the lease is not dropped")
     }
 }

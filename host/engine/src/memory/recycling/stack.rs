@@ -10,12 +10,12 @@ use wasmtime::{StackCreator, StackMemory};
 use super::mapping::Shape;
 use super::shelf::{Lease, Shelf};
 
-pub struct RecycledStacks(Arc<Shelf>);
+pub(crate) struct RecycledStacks(Arc<Shelf>);
 
 struct Stack(Lease);
 
 impl RecycledStacks {
-    pub fn new() -> RecycledStacks {
+    pub(crate) fn new() -> RecycledStacks {
         RecycledStacks(Shelf::new(|_| Ok(())))
     }
 }

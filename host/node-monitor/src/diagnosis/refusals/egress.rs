@@ -3,7 +3,7 @@ use minicloud_core::spec::EgressRule;
 use minicloud_core::state::Service;
 
 /// `line` is from the log or the status of a task, whose node may run an older version.
-pub fn advice_for_egress(service: &Service, line: &str) -> String {
+pub(crate) fn advice_for_egress(service: &Service, line: &str) -> String {
     let (name, value_of) = (&service.spec.name, |flag: &str| {
         let mut words = line.split([' ', ',']).skip_while(|word| *word != flag);
         words.nth(1)

@@ -9,9 +9,9 @@ use http_body::{Body, Frame, SizeHint};
 use hyper::body::Incoming;
 use tokio::sync::watch;
 
-pub type Polled<Data> = Poll<Option<io::Result<Frame<Data>>>>;
+pub(crate) type Polled<Data> = Poll<Option<io::Result<Frame<Data>>>>;
 
-pub struct Source {
+pub(crate) struct Source {
     body: Incoming,
     pub version: Version,
     has_ended: bool,
@@ -19,7 +19,7 @@ pub struct Source {
 }
 
 impl Source {
-    pub fn new(body: Incoming, version: Version) -> Source {
+    pub(crate) fn new(body: Incoming, version: Version) -> Source {
         Source {
             body,
             version,
@@ -29,11 +29,11 @@ impl Source {
     }
 
     /// The result changes with each frame. It closes when the body is complete or dropped.
-    pub fn watch(&mut self) -> watch::Receiver<()> {
+    pub(crate) fn watch(&mut self) -> watch::Receiver<()> {
         self.progress.get_or_insert_default().subscribe()
     }
 
-    pub fn poll_frame(&mut self, cx: &mut Context<'_>) -> Polled<Bytes> {
+    pub(crate) fn poll_frame(&mut self, cx: &mut Context<'_>) -> Polled<Bytes> {
         let frame = ready!(
             Pin::new(&mut self.body)
                 .poll_frame(cx)
@@ -50,11 +50,11 @@ impl Source {
         Poll::Ready(frame.map(Ok))
     }
 
-    pub fn is_complete(&self) -> bool {
+    pub(crate) fn is_complete(&self) -> bool {
         self.has_ended || self.body.is_end_stream()
     }
 
-    pub fn size_hint(&self) -> SizeHint {
+    pub(crate) fn size_hint(&self) -> SizeHint {
         self.body.size_hint()
     }
 

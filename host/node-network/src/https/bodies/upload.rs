@@ -18,14 +18,14 @@ use crate::limits::HTTPS_DISCARD_TIMEOUT;
 
 /// The default is empty.
 #[derive(Default)]
-pub struct Upload {
+pub(crate) struct Upload {
     source: Option<(Source, InUse)>,
     /// The request counts as load of its task until this is dropped.
     pub exchange: Option<Arc<dyn Send + Sync>>,
 }
 
 impl Upload {
-    pub fn new(source: Source, activity: &Activity) -> Upload {
+    pub(crate) fn new(source: Source, activity: &Activity) -> Upload {
         Upload {
             source: (!source.is_complete()).then(|| (source, activity.in_use())),
             exchange: None,

@@ -18,20 +18,20 @@ use super::transport::Transport;
 use crate::certificates::Certificates;
 use crate::https::Proxy;
 
-pub const ALPN_HTTP2: &[u8] = b"h2";
+pub(crate) const ALPN_HTTP2: &[u8] = b"h2";
 /// The challenge TLS-ALPN-01 (RFC 8737).
-pub const ALPN_ACME: &[u8] = b"acme-tls/1";
+pub(crate) const ALPN_ACME: &[u8] = b"acme-tls/1";
 
 /// The default of rustls. Clients with tickets need no entry.
 const SESSIONS_MAX: usize = 256;
 
-pub struct Handshakes {
+pub(crate) struct Handshakes {
     /// Never empty. All configurations accept the sessions of the others.
     by_group: Vec<(NamedGroup, Arc<ServerConfig>)>,
 }
 
 impl Handshakes {
-    pub fn new(certificates: Certificates) -> Result<Handshakes, rustls::Error> {
+    pub(crate) fn new(certificates: Certificates) -> Result<Handshakes, rustls::Error> {
         let (all, certificates) = (
             minicloud_node_transport::tls_provider(),
             Arc::new(certificates),

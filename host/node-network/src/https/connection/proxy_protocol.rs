@@ -12,7 +12,7 @@ use super::transport::Stream;
 use crate::limits::HTTPS_PROXY_HEADER_BYTES_MAX;
 
 #[derive(Debug, PartialEq)]
-pub struct Header {
+pub(super) struct Header {
     /// `None` if the balancer connects for itself, as in a health check.
     pub client: Option<IpAddr>,
     /// Whether the client has used TLS to reach the balancer.
@@ -22,7 +22,7 @@ pub struct Header {
 }
 
 /// The error has the kind `InvalidData` if the connection starts with something else.
-pub async fn read(stream: &mut dyn Stream, https_port: u16) -> io::Result<Header> {
+pub(super) async fn read(stream: &mut dyn Stream, https_port: u16) -> io::Result<Header> {
     let mut bytes = Vec::with_capacity(HTTPS_PROXY_HEADER_BYTES_MAX);
     while bytes.len() < HTTPS_PROXY_HEADER_BYTES_MAX {
         if stream.read_buf(&mut bytes).await? == 0 {

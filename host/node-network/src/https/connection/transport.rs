@@ -19,7 +19,7 @@ pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin + 'static {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin + 'static> Stream for T {}
 
-pub struct Transport {
+pub(crate) struct Transport {
     stream: Box<dyn Stream>,
     /// The next read returns these bytes first.
     peeked: Vec<u8>,
@@ -32,7 +32,7 @@ pub struct Transport {
 
 impl Transport {
     /// `peeked` was already read from the stream.
-    pub fn new(stream: Box<dyn Stream>, peeked: Vec<u8>, activity: Activity) -> Transport {
+    pub(crate) fn new(stream: Box<dyn Stream>, peeked: Vec<u8>, activity: Activity) -> Transport {
         Transport {
             stream,
             peeked,
@@ -43,7 +43,7 @@ impl Transport {
     }
 
     /// Returns the first bytes of the client without consuming them, or `None` if the client has left.
-    pub async fn peek<const N: usize>(&mut self) -> Option<&[u8; N]> {
+    pub(crate) async fn peek<const N: usize>(&mut self) -> Option<&[u8; N]> {
         while self.peeked.len() < N {
             self.peeked.reserve(PEEK_BYTES);
             if self.stream.read_buf(&mut self.peeked).await.ok()? == 0 {

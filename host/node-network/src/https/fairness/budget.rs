@@ -18,7 +18,7 @@ use tracing::warn;
 
 use crate::limits;
 
-pub struct Budget {
+pub(crate) struct Budget {
     bytes_max: usize,
     /// The growth of all connections since the last check.
     unchecked_bytes: AtomicUsize,
@@ -40,7 +40,7 @@ struct State {
 }
 
 /// The memory of one connection.
-pub struct Usage {
+pub(crate) struct Usage {
     client: IpAddr,
     pub account: Account,
     /// The largest size since the last check.
@@ -50,7 +50,7 @@ pub struct Usage {
 }
 
 impl Budget {
-    pub fn new(bytes_max: usize) -> Budget {
+    pub(crate) fn new(bytes_max: usize) -> Budget {
         Budget {
             bytes_max,
             unchecked_bytes: AtomicUsize::default(),
@@ -61,7 +61,7 @@ impl Budget {
         }
     }
 
-    pub fn add(&self, client: IpAddr) -> Arc<Usage> {
+    pub(crate) fn add(&self, client: IpAddr) -> Arc<Usage> {
         let usage = Arc::new(Usage {
             client,
             account: Account::default(),
@@ -73,7 +73,7 @@ impl Budget {
     }
 
     /// Ready if the connection may work. An ended connection is never paused, so that it frees its memory.
-    pub fn poll_room(&self, usage: &Usage, cx: &Context<'_>) -> Poll<()> {
+    pub(crate) fn poll_room(&self, usage: &Usage, cx: &Context<'_>) -> Poll<()> {
         if !self.is_full.load(Relaxed) {
             return Poll::Ready(());
         }
@@ -89,7 +89,7 @@ impl Budget {
     }
 
     /// Must follow each step of work.
-    pub fn count_growth(&self, usage: &Usage) {
+    pub(crate) fn count_growth(&self, usage: &Usage) {
         let bytes = usage.account.bytes();
         let growth = bytes.saturating_sub(usage.counted_bytes.load(Relaxed));
         if growth == 0 {
@@ -104,12 +104,12 @@ impl Budget {
     }
 
     /// Returns when a check finds the budget full. All clients then wait, so ended connections must not linger.
-    pub async fn needs_memory(&self) {
+    pub(crate) async fn needs_memory(&self) {
         self.needs_memory.notified().await;
     }
 
     /// Notices the memory that was freed.
-    pub async fn run(self: Arc<Self>) {
+    pub(crate) async fn run(self: Arc<Self>) {
         loop {
             let _ = timeout(limits::HTTPS_SWEEP_INTERVAL, self.became_full.notified()).await;
             sleep(limits::HTTPS_FULL_CHECK_INTERVAL).await;

@@ -17,14 +17,14 @@ use tokio::time::{Instant, timeout_at};
 use crate::limits::{HTTPS_CONNECTING_MAX, HTTPS_CONNECTING_PER_CLIENT_MAX};
 
 #[derive(Default)]
-pub struct ConnectQueues(Mutex<HashMap<Key, Arc<Semaphore>>>);
+pub(crate) struct ConnectQueues(Mutex<HashMap<Key, Arc<Semaphore>>>);
 
 /// A service, its port, and one client or all of them.
 type Key = (ServiceId, u16, Option<IpAddr>);
 
 impl ConnectQueues {
     /// Returns `None` at the deadline. The turn lasts until the result is dropped.
-    pub async fn wait_for_turn(
+    pub(crate) async fn wait_for_turn(
         &self,
         target: HttpTarget,
         client: IpAddr,
@@ -39,7 +39,7 @@ impl ConnectQueues {
         timeout_at(deadline, waiting).await.ok()?
     }
 
-    pub fn forget_unused(&self) {
+    pub(crate) fn forget_unused(&self) {
         self.0
             .lock()
             .retain(|_, queue| Arc::strong_count(queue) > 1);

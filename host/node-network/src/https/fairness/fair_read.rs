@@ -7,7 +7,7 @@ use tokio::io::{AsyncRead, ReadBuf};
 use tokio::task::coop::poll_proceed;
 
 /// Lets other work run now and then. A task that keeps its pipe full could otherwise keep the thread.
-pub fn poll_read_fairly(
+pub(crate) fn poll_read_fairly(
     stream: &mut (impl AsyncRead + Unpin + ?Sized),
     cx: &mut Context<'_>,
     buffer: &mut ReadBuf<'_>,

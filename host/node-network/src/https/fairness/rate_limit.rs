@@ -12,7 +12,7 @@ use tokio::time::Instant;
 use crate::limits::HTTPS_RATE_CLIENTS_MAX;
 
 #[derive(Default)]
-pub struct RateLimiter(Mutex<Table>);
+pub(crate) struct RateLimiter(Mutex<Table>);
 
 #[derive(Default)]
 struct Table {
@@ -23,7 +23,12 @@ struct Table {
 
 impl RateLimiter {
     /// Counts one action, or returns how long the client must wait. `amount` must not be 0.
-    pub fn admit(&self, address: IpAddr, amount: u32, period: Duration) -> Result<(), Duration> {
+    pub(crate) fn admit(
+        &self,
+        address: IpAddr,
+        amount: u32,
+        period: Duration,
+    ) -> Result<(), Duration> {
         let (client, now) = (client_of(address), Instant::now());
         let mut table = self.0.lock();
         if table.rate != (amount, period) {
@@ -44,7 +49,7 @@ impl RateLimiter {
         Ok(())
     }
 
-    pub fn forget_refilled(&self) {
+    pub(crate) fn forget_refilled(&self) {
         let now = Instant::now();
         self.0.lock().refilled_at.retain(|_, at| *at > now);
     }

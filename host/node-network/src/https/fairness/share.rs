@@ -15,7 +15,7 @@ use crate::limits::HTTPS_POOL_BUSY_REQUESTS;
 
 /// Clones belong to the same connection.
 #[derive(Clone)]
-pub struct Share(Arc<Inner>);
+pub(crate) struct Share(Arc<Inner>);
 
 struct Inner {
     budget: Arc<Budget>,
@@ -25,7 +25,7 @@ struct Inner {
 }
 
 impl Share {
-    pub fn new(budget: Arc<Budget>, address: IpAddr, lane: Option<Arc<Lane>>) -> Share {
+    pub(crate) fn new(budget: Arc<Budget>, address: IpAddr, lane: Option<Arc<Lane>>) -> Share {
         let usage = budget.add(client_of(address));
         Share(Arc::new(Inner {
             budget,
@@ -35,7 +35,7 @@ impl Share {
     }
 
     /// Returns the share for a request that a proxy has sent on this connection for one of its clients.
-    pub fn in_lane(&self, lane: Arc<Lane>) -> Share {
+    pub(crate) fn in_lane(&self, lane: Arc<Lane>) -> Share {
         Share(Arc::new(Inner {
             budget: self.0.budget.clone(),
             usage: self.0.usage.clone(),
@@ -44,39 +44,39 @@ impl Share {
     }
 
     /// See [`Usage::ended`].
-    pub fn ended(&self) -> &CancellationToken {
+    pub(crate) fn ended(&self) -> &CancellationToken {
         &self.0.usage.ended
     }
 
-    pub fn budget(&self) -> &Budget {
+    pub(crate) fn budget(&self) -> &Budget {
         &self.0.budget
     }
 
     /// Counts a request of the client until the result is dropped.
-    pub fn count_request(&self) -> Option<Arc<()>> {
+    pub(crate) fn count_request(&self) -> Option<Arc<()>> {
         self.0.lane.as_ref().map(|lane| lane.requests.clone())
     }
 
     /// Whether the client has many such requests.
-    pub fn is_busy(&self) -> bool {
+    pub(crate) fn is_busy(&self) -> bool {
         let lane = self.0.lane.as_ref();
         lane.is_some_and(|lane| Arc::strong_count(&lane.requests) - 1 > HTTPS_POOL_BUSY_REQUESTS)
     }
 
     /// Whether both belong to the same connection.
-    pub fn is_same(&self, other: &Share) -> bool {
+    pub(crate) fn is_same(&self, other: &Share) -> bool {
         Arc::ptr_eq(&self.0.usage, &other.0.usage)
     }
 
     /// Polls the work while the budget has room and the client has its turn. Counts its memory and time.
-    pub fn run<F: Future>(self, work: F) -> impl Future<Output = F::Output> {
+    pub(crate) fn run<F: Future>(self, work: F) -> impl Future<Output = F::Output> {
         let mut work = self.0.usage.account.charge(|| Box::pin(work));
         let mut ticket = Ticket::default();
         poll_fn(move |cx| self.poll(&mut work, &mut ticket, cx))
     }
 
     /// One step of [`Share::run`].
-    pub fn poll<F: Future + Unpin>(
+    pub(crate) fn poll<F: Future + Unpin>(
         &self,
         work: &mut F,
         ticket: &mut Ticket,

@@ -33,7 +33,7 @@ use crate::limits::{
     HTTPS_BURST_MAX, HTTPS_ROUND_BACKLOG_MAX, HTTPS_ROUND_MAX, HTTPS_TURN, HTTPS_TURN_STEPS_MAX,
 };
 
-pub struct Turns {
+pub(crate) struct Turns {
     lanes: Mutex<HashMap<IpAddr, Arc<Lane>>>,
     rounds: Arc<Rounds>,
 }
@@ -46,7 +46,7 @@ struct Rounds {
 }
 
 /// The work of one client, on all its connections.
-pub struct Lane {
+pub(crate) struct Lane {
     rounds: Arc<Rounds>,
     state: Mutex<State>,
     /// Each request of the client holds a clone while it waits for a response.
@@ -67,10 +67,10 @@ struct State {
 
 /// The place of one future in a lane. The default has none.
 #[derive(Default)]
-pub struct Ticket(Option<(Arc<Lane>, u64)>);
+pub(crate) struct Ticket(Option<(Arc<Lane>, u64)>);
 
 impl Turns {
-    pub fn new(threads: usize) -> Turns {
+    pub(crate) fn new(threads: usize) -> Turns {
         let rounds = Rounds {
             threads: u32::try_from(threads).unwrap_or(1),
             busy: Mutex::default(),
@@ -82,7 +82,7 @@ impl Turns {
         }
     }
 
-    pub fn lane(&self, address: IpAddr) -> Arc<Lane> {
+    pub(crate) fn lane(&self, address: IpAddr) -> Arc<Lane> {
         let new = || {
             Arc::new(Lane {
                 rounds: self.rounds.clone(),
@@ -94,13 +94,13 @@ impl Turns {
         lanes.entry(client_of(address)).or_insert_with(new).clone()
     }
 
-    pub fn forget_unused(&self) {
+    pub(crate) fn forget_unused(&self) {
         let mut lanes = self.lanes.lock();
         lanes.retain(|_, lane| Arc::strong_count(lane) > 1);
     }
 
     /// Ends the rounds. It must run on the same runtime as the work.
-    pub async fn run(self: Arc<Self>) {
+    pub(crate) async fn run(self: Arc<Self>) {
         let metrics = Handle::current().metrics();
         loop {
             self.rounds.has_busy.notified().await;
@@ -124,7 +124,7 @@ impl Turns {
 
 impl Lane {
     /// Runs one step of a future when its turn has come. `ticket` belongs to that future.
-    pub fn step<T>(
+    pub(crate) fn step<T>(
         self: &Arc<Self>,
         ticket: &mut Ticket,
         cx: &mut Context<'_>,

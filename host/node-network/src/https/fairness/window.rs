@@ -19,14 +19,14 @@ use tokio::time::timeout;
 use crate::limits::{HTTPS_WINDOW_REQUESTS_MAX, HTTPS_WINDOW_TASKS_MAX, HTTPS_WINDOW_TIME_MAX};
 
 #[derive(Default)]
-pub struct Windows(Mutex<HashMap<(ServiceId, IpAddr), Window>>);
+pub(crate) struct Windows(Mutex<HashMap<(ServiceId, IpAddr), Window>>);
 
 /// The window of one client for one service.
 #[derive(Clone)]
-pub struct Window(Arc<Semaphore>);
+pub(crate) struct Window(Arc<Semaphore>);
 
 impl Windows {
-    pub fn of(&self, service: ServiceId, client: IpAddr) -> Window {
+    pub(crate) fn of(&self, service: ServiceId, client: IpAddr) -> Window {
         let permits = HTTPS_WINDOW_REQUESTS_MAX * HTTPS_WINDOW_TASKS_MAX;
         let new = || Window(Arc::new(Semaphore::new(permits as usize)));
 
@@ -35,7 +35,7 @@ impl Windows {
         window.or_insert_with(new).clone()
     }
 
-    pub fn forget_unused(&self) {
+    pub(crate) fn forget_unused(&self) {
         let mut windows = self.0.lock();
         windows.retain(|_, window| Arc::strong_count(&window.0) > 1);
     }
@@ -43,7 +43,7 @@ impl Windows {
 
 impl Window {
     /// Runs a request when there is room. It needs less room if the service has more `tasks`.
-    pub async fn pass<T>(self, tasks: usize, request: impl Future<Output = T>) -> T {
+    pub(crate) async fn pass<T>(self, tasks: usize, request: impl Future<Output = T>) -> T {
         let tasks = u32::try_from(tasks.max(1)).unwrap_or(u32::MAX);
         let room = self.0.acquire_many(HTTPS_WINDOW_TASKS_MAX.div_ceil(tasks));
         let room = room.await;

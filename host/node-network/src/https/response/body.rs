@@ -17,13 +17,13 @@ use crate::https::upstream::download::Download;
 
 pub type DashboardBody = UnsyncBoxBody<Bytes, io::Error>;
 
-pub struct ResponseBody {
+pub(crate) struct ResponseBody {
     pub content: Content,
     pub in_use: Arc<InUse>,
     pub end: DelayedEnd,
 }
 
-pub enum Content {
+pub(crate) enum Content {
     Text(Bytes),
     Task(Download),
     Compressed(Box<Compressed>),
@@ -34,10 +34,10 @@ pub enum Content {
 
 /// The default does not wait.
 #[derive(Default)]
-pub struct DelayedEnd(pub Option<BoxFuture<'static, ()>>);
+pub(crate) struct DelayedEnd(pub Option<BoxFuture<'static, ()>>);
 
 /// The last piece can wait for an HTTP/2 client long after its body was dropped.
-pub struct Piece {
+pub(crate) struct Piece {
     data: Bytes,
     _in_use: Arc<InUse>,
 }
@@ -118,11 +118,11 @@ impl Default for Content {
 }
 
 impl DelayedEnd {
-    pub fn is_pending(&self) -> bool {
+    pub(crate) fn is_pending(&self) -> bool {
         self.0.is_some()
     }
 
-    pub fn poll(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+    pub(crate) fn poll(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         if let Some(waiting) = &mut self.0 {
             ready!(waiting.poll_unpin(cx));
             self.0 = None;

@@ -6,7 +6,7 @@ use crate::https::headers::remove_all;
 
 /// Whatever the task has declared, a cache in front of the node must not give this response to others
 /// (RFC 9111, section 3.5).
-pub fn mark_private(headers: &mut HeaderMap) {
+pub(crate) fn mark_private(headers: &mut HeaderMap) {
     let mut kept: Vec<&[u8]> = vec![b"private"];
     kept.extend(directives(headers).filter(|directive| {
         let shared = ["public", "private", "s-maxage"];
@@ -21,7 +21,7 @@ pub fn mark_private(headers: &mut HeaderMap) {
     remove_all(headers, overrides_cache_control);
 }
 
-pub fn has_directive(headers: &HeaderMap, name: &str) -> bool {
+pub(crate) fn has_directive(headers: &HeaderMap, name: &str) -> bool {
     directives(headers).any(|directive| is_named(directive, name))
 }
 

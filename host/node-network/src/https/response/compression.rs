@@ -35,7 +35,7 @@ const TYPES: [&str; 9] = [
 
 /// What the node does with the response to one request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Coding {
+pub(crate) enum Coding {
     /// The route does not compress.
     Off,
     /// The route compresses, but not for this request.
@@ -48,7 +48,7 @@ pub enum Coding {
 
 impl Coding {
     /// For a request to a route that compresses. A range refers to the bytes of the task.
-    pub fn of(request: &HeaderMap) -> Coding {
+    pub(crate) fn of(request: &HeaderMap) -> Coding {
         if !accepts_gzip(request)
             || request.contains_key(RANGE)
             || has_directive(request, "no-transform")
@@ -59,7 +59,7 @@ impl Coding {
         Coding::Gzip { has_weak_tag }
     }
 
-    pub fn apply(self, response: Response<Content>) -> Response<Content> {
+    pub(crate) fn apply(self, response: Response<Content>) -> Response<Content> {
         if self == Coding::Off {
             return response;
         }

@@ -33,7 +33,7 @@ const CONDITIONS: [HeaderName; 4] = [RANGE, IF_MATCH, IF_MODIFIED_SINCE, IF_UNMO
 
 /// New and used responses go to the young half. When that is full, it replaces the old half.
 #[derive(Default)]
-pub struct Constants {
+pub(crate) struct Constants {
     halves: Mutex<Halves>,
     /// Counts the responses, which must not count against the client that has asked first.
     account: Account,
@@ -48,7 +48,7 @@ struct Halves {
 
 /// All of a request on which a constant response can depend.
 #[derive(Clone, PartialEq, Eq, Hash)]
-pub struct Key {
+pub(crate) struct Key {
     service: ServiceId,
     /// `None` means the HTTP port of the task.
     port: Option<u16>,
@@ -67,7 +67,12 @@ struct Constant {
 
 impl Key {
     /// Returns `None` if only a task can answer the request. It must have no body.
-    pub fn of(service: HttpTarget, target: &Target, head: &Parts, coding: Coding) -> Option<Key> {
+    pub(crate) fn of(
+        service: HttpTarget,
+        target: &Target,
+        head: &Parts,
+        coding: Coding,
+    ) -> Option<Key> {
         let has_condition = CONDITIONS
             .iter()
             .any(|name| head.headers.contains_key(name));
@@ -98,7 +103,7 @@ impl Key {
 }
 
 impl Constants {
-    pub fn find(&self, key: &Key, routes: &RouteTable) -> Option<Response<Content>> {
+    pub(crate) fn find(&self, key: &Key, routes: &RouteTable) -> Option<Response<Content>> {
         let mut halves = self.halves.lock();
         let constant = match halves.young.get(key) {
             Some(constant) => constant.clone(),
@@ -115,7 +120,7 @@ impl Constants {
     }
 
     /// Passes on the response of a task, and keeps it if it is constant. It is then compressed only once.
-    pub async fn pass(
+    pub(crate) async fn pass(
         &self,
         key: Option<Key>,
         coding: Coding,
@@ -162,7 +167,7 @@ impl Constants {
         Ok(constant.response())
     }
 
-    pub fn forget_invalid(&self, routes: &RouteTable) {
+    pub(crate) fn forget_invalid(&self, routes: &RouteTable) {
         let Halves { young, old, .. } = &mut *self.halves.lock();
         for half in [young, old] {
             half.retain(|key, constant| routes.can_lease(key.service, constant.task));

@@ -17,16 +17,16 @@ use crate::limits::HTTPS_UPLOAD_PAUSE_MAX;
 const FIRST_WINDOW_BYTES: u64 = 65_535;
 
 /// Changes with each piece of an upload, and closes at its end.
-pub struct UploadProgress(watch::Receiver<()>);
+pub(crate) struct UploadProgress(watch::Receiver<()>);
 
 impl UploadProgress {
     /// Only follows large uploads with a known length. Others, such as gRPC streams, can wait for the response.
-    pub fn of(upload: &mut Source) -> Option<UploadProgress> {
+    pub(crate) fn of(upload: &mut Source) -> Option<UploadProgress> {
         let is_large = upload.size_hint().exact()? > FIRST_WINDOW_BYTES;
         (is_large && upload.version == Version::HTTP_2).then(|| UploadProgress(upload.watch()))
     }
 
-    pub async fn delay(self, response: &mut Response<ResponseBody>) {
+    pub(crate) async fn delay(self, response: &mut Response<ResponseBody>) {
         let has_ended = self.0.has_changed().is_err();
         if has_ended || !response.status().is_success() {
             return;

@@ -14,7 +14,7 @@ use crate::https::upstream::download::Download;
 use crate::limits::HTTPS_COMPRESSION_LEVEL;
 
 /// The body of a task's response, while it is compressed.
-pub struct Compressed {
+pub(crate) struct Compressed {
     download: Download,
     /// `None` after the last data.
     encoder: Option<GzEncoder<Vec<u8>>>,
@@ -23,7 +23,7 @@ pub struct Compressed {
 }
 
 impl Compressed {
-    pub fn new(download: Download) -> Compressed {
+    pub(crate) fn new(download: Download) -> Compressed {
         Compressed {
             download,
             encoder: Some(encoder()),
@@ -33,7 +33,7 @@ impl Compressed {
     }
 
     /// If the task breaks off, the client gets an error and not the end of gzip.
-    pub fn poll_frame(&mut self, cx: &mut Context<'_>) -> Polled<Bytes> {
+    pub(crate) fn poll_frame(&mut self, cx: &mut Context<'_>) -> Polled<Bytes> {
         while let Some(encoder) = &mut self.encoder {
             let mut has_ended = false;
             match self.download.source.poll_frame(cx)? {
@@ -62,7 +62,7 @@ impl Compressed {
         Poll::Ready(self.trailers.take().map(Ok))
     }
 
-    pub fn is_complete(&self) -> bool {
+    pub(crate) fn is_complete(&self) -> bool {
         self.encoder.is_none() && self.trailers.is_none()
     }
 }
@@ -74,7 +74,7 @@ fn encoder() -> GzEncoder<Vec<u8>> {
     )
 }
 
-pub fn at_once(text: &[u8]) -> Bytes {
+pub(crate) fn at_once(text: &[u8]) -> Bytes {
     let mut encoder = encoder();
     let written: io::Result<_> = encoder.write_all(text).and_then(|()| encoder.finish());
     written.expect("a vector takes all bytes").into()

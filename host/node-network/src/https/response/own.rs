@@ -6,7 +6,7 @@ use super::body::Content;
 use crate::https::refusal::Refusal;
 
 impl Refusal {
-    pub fn response(self) -> Response<Content> {
+    pub(crate) fn response(self) -> Response<Content> {
         let (status, reason) = self.status_and_reason();
         let mut response = text(status, format!("{reason}\n"));
         if self == Refusal::NoPassword {
@@ -26,14 +26,14 @@ impl Refusal {
     }
 }
 
-pub fn redirect(url: String) -> Result<Response<Content>, Refusal> {
+pub(crate) fn redirect(url: String) -> Result<Response<Content>, Refusal> {
     let mut response = text(StatusCode::PERMANENT_REDIRECT, String::new());
     let location = url.try_into().map_err(|_| Refusal::InvalidPath)?;
     response.headers_mut().insert(LOCATION, location);
     Ok(response)
 }
 
-pub fn text(status: StatusCode, text: String) -> Response<Content> {
+pub(crate) fn text(status: StatusCode, text: String) -> Response<Content> {
     let mut response = Response::new(Content::Text(text.into()));
     *response.status_mut() = status;
 

@@ -11,7 +11,7 @@ use crate::limits::HTTPS_PROXY_HOPS_MAX;
 ///
 /// Each proxy appends the address of its peer. The client can write anything before that, so the last
 /// address that is not a trusted proxy counts.
-pub fn client(headers: &HeaderMap, proxy: IpAddr, settings: &RouteClients) -> IpAddr {
+pub(crate) fn client(headers: &HeaderMap, proxy: IpAddr, settings: &RouteClients) -> IpAddr {
     let values = headers.get_all(FORWARDED_FOR).into_iter().rev();
     let hops = values.flat_map(|value| value.as_bytes().rsplit(|byte| *byte == b','));
 
@@ -27,7 +27,7 @@ pub fn client(headers: &HeaderMap, proxy: IpAddr, settings: &RouteClients) -> Ip
 }
 
 /// Whether the client has used TLS to reach the first proxy. Returns `None` if the headers do not say.
-pub fn is_https(headers: &HeaderMap) -> Option<bool> {
+pub(crate) fn is_https(headers: &HeaderMap) -> Option<bool> {
     let schemes = headers.get(FORWARDED_PROTO)?.to_str().ok()?;
     let scheme = schemes.split(',').next()?.trim();
 

@@ -80,7 +80,7 @@ pub(in crate::https) enum Verdict {
 }
 
 impl Question {
-    pub fn new(target: &Target, route: &str, head: &Parts, visitor: IpAddr) -> Question {
+    pub(crate) fn new(target: &Target, route: &str, head: &Parts, visitor: IpAddr) -> Question {
         let request = &head.headers;
         let mut headers = HeaderMap::new();
         for (name, value) in [
@@ -116,7 +116,7 @@ impl Question {
         }
     }
 
-    pub async fn check(&self, proxy: &Proxy) -> Result<Verdict, Refusal> {
+    pub(crate) async fn check(&self, proxy: &Proxy) -> Result<Verdict, Refusal> {
         let known = proxy.passes.0.lock().get(&self.key).cloned();
         let known = known.filter(|pass| pass.checked_at.elapsed() < GATE_PASS_OUTAGE_MAX);
         if let Some(pass) = known
@@ -157,7 +157,7 @@ impl Question {
     }
 
     /// Ends when the visitor has lost its access, so that a stream or a WebSocket ends too.
-    pub fn withdrawn(self, proxy: Arc<Proxy>) -> BoxFuture<'static, ()> {
+    pub(crate) fn withdrawn(self, proxy: Arc<Proxy>) -> BoxFuture<'static, ()> {
         Box::pin(async move {
             sleep(GATE_PASS_LIFE).await;
             while let Ok(Verdict::Admitted(_)) = self.check(&proxy).await {
@@ -167,7 +167,11 @@ impl Question {
     }
 
     /// Lets a manager answer a page of the sign-in.
-    pub async fn ask(&self, proxy: &Proxy, page: &str) -> Result<Response<Content>, Refusal> {
+    pub(crate) async fn ask(
+        &self,
+        proxy: &Proxy,
+        page: &str,
+    ) -> Result<Response<Content>, Refusal> {
         let mut request = Request::new(Bytes::new());
         *request.uri_mut() = format!("{GATE_QUESTIONS}{page}")
             .parse()
@@ -187,7 +191,7 @@ impl Question {
 }
 
 impl Passes {
-    pub fn forget_old(&self) {
+    pub(crate) fn forget_old(&self) {
         self.0
             .lock()
             .retain(|_, pass| pass.checked_at.elapsed() < GATE_PASS_OUTAGE_MAX);

@@ -24,7 +24,7 @@ use crate::limits::{
 };
 
 #[derive(Default)]
-pub struct Passwords {
+pub(crate) struct Passwords {
     /// A digest of each header that was right, with its hash and its client. Other clients could use it
     /// to guess without a limit.
     known: Mutex<HashSet<[u8; 32]>>,
@@ -33,7 +33,7 @@ pub struct Passwords {
 }
 
 impl Passwords {
-    pub async fn check(
+    pub(crate) async fn check(
         &self,
         users: &[RouteUser],
         headers: &HeaderMap,

@@ -8,14 +8,14 @@ use super::pool::Exchange;
 use crate::https::bodies::source::Source;
 
 /// Dropping it before its end closes the link.
-pub struct Download {
+pub(crate) struct Download {
     pub source: Source,
     link: Option<Link>,
     exchange: Arc<Exchange>,
 }
 
 impl Download {
-    pub fn new(source: Source, link: Link, exchange: Arc<Exchange>) -> Download {
+    pub(crate) fn new(source: Source, link: Link, exchange: Arc<Exchange>) -> Download {
         Download {
             source,
             link: Some(link),
@@ -23,7 +23,7 @@ impl Download {
         }
     }
 
-    pub fn task(&self) -> TaskId {
+    pub(crate) fn task(&self) -> TaskId {
         self.exchange.task()
     }
 }

@@ -24,7 +24,7 @@ pub(super) enum UpstreamError {
 }
 
 impl UpstreamError {
-    pub fn refusal(&self) -> Refusal {
+    pub(super) fn refusal(&self) -> Refusal {
         match self {
             Self::Connect(_) | Self::Queue | Self::SilentNodes => Refusal::NoTask,
             Self::Handshake(_) | Self::Exchange(_) | Self::Closed => Refusal::TaskFailed,
@@ -32,7 +32,7 @@ impl UpstreamError {
     }
 
     /// Every request can fail, so only some failures are warnings. An upload that the client breaks off is none.
-    pub fn log(&self, upstream: Upstream<'_>) {
+    pub(super) fn log(&self, upstream: Upstream<'_>) {
         let (service, port) = (upstream.target.service, upstream.target.port);
         let error: &dyn Error = self;
 

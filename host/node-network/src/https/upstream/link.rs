@@ -24,7 +24,7 @@ use crate::https::fairness::turns::Ticket;
 use crate::limits;
 
 /// Dropping it closes the connection, unless it was upgraded.
-pub struct Link {
+pub(crate) struct Link {
     sender: Sender,
     driver: Driver,
     open: DropGuard,
@@ -46,7 +46,7 @@ struct Driver {
 }
 
 impl Link {
-    pub async fn open(
+    pub(crate) async fn open(
         connection: Connection,
         version: HttpVersion,
         user: &Share,
@@ -87,7 +87,7 @@ impl Link {
         })
     }
 
-    pub fn is_ready(&self) -> bool {
+    pub(crate) fn is_ready(&self) -> bool {
         match &self.sender {
             Sender::Http1(sender) => sender.is_ready(),
             Sender::Http2(sender) => sender.is_ready(),
@@ -97,7 +97,7 @@ impl Link {
 
     /// An HTTP/2 link serves only the connection that has opened it. Its table of frames can become large,
     /// and always counts against that connection.
-    pub fn can_serve(&self, user: &Share) -> bool {
+    pub(crate) fn can_serve(&self, user: &Share) -> bool {
         match &self.sender {
             Sender::Http1(sender) => sender.is_ready(),
             Sender::Http2(sender) => self.driver.user.lock().is_same(user) && sender.is_ready(),
@@ -106,7 +106,7 @@ impl Link {
     }
 
     /// Whether no request can use the link again.
-    pub fn is_useless(&self) -> bool {
+    pub(crate) fn is_useless(&self) -> bool {
         match &self.sender {
             Sender::Http1(sender) => sender.is_closed(),
             Sender::Http2(sender) => {
@@ -117,7 +117,7 @@ impl Link {
     }
 
     /// Returns `None` if the link was closed during an earlier request.
-    pub async fn send(
+    pub(crate) async fn send(
         &mut self,
         request: Request<Upload>,
         user: &Share,
@@ -144,7 +144,7 @@ impl Link {
     }
 
     /// Closes the link when its upload is complete, or soon after the client has left.
-    pub fn close_after_upload(self) {
+    pub(crate) fn close_after_upload(self) {
         let Link { driver, open, .. } = self;
         let Ok(runtime) = Handle::try_current() else {
             return;

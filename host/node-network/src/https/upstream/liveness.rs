@@ -20,7 +20,7 @@ use crate::limits::{
     HTTPS_PROBE_INTERVAL, HTTPS_PROBE_TIMEOUT, HTTPS_PROBE_TIMEOUT_PARTS, HTTPS_SILENCE_MAX,
 };
 
-pub struct Liveness {
+pub(crate) struct Liveness {
     own: NodeId,
     switch: Switch,
     /// The nodes that are being probed, and whether they are silent.
@@ -29,7 +29,7 @@ pub struct Liveness {
 }
 
 impl Liveness {
-    pub fn new(own: NodeId, switch: Switch) -> Liveness {
+    pub(crate) fn new(own: NodeId, switch: Switch) -> Liveness {
         Liveness {
             own,
             switch,
@@ -38,12 +38,12 @@ impl Liveness {
         }
     }
 
-    pub fn silent_nodes(&self) -> Guard<Arc<Vec<NodeId>>> {
+    pub(crate) fn silent_nodes(&self) -> Guard<Arc<Vec<NodeId>>> {
         self.silent.load()
     }
 
     /// Returns only if the node is silent. Poll it while you wait for one of its tasks.
-    pub async fn until_silent(self: &Arc<Self>, node: NodeId) {
+    pub(crate) async fn until_silent(self: &Arc<Self>, node: NodeId) {
         if node == self.own {
             return pending().await;
         }

@@ -20,7 +20,7 @@ use crate::limits::{
 };
 
 #[derive(Default)]
-pub struct Pool(Mutex<HashMap<Key, Links>>);
+pub(crate) struct Pool(Mutex<HashMap<Key, Links>>);
 
 /// The links to one task.
 #[derive(Default)]
@@ -34,7 +34,7 @@ struct Links {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub struct Key {
+pub(crate) struct Key {
     pub service: ServiceId,
     pub task: TaskId,
     /// `None` means the HTTP port of the task.
@@ -43,14 +43,14 @@ pub struct Key {
 }
 
 /// A request with its response. Both bodies hold it, because either can outlast the other.
-pub struct Exchange {
+pub(crate) struct Exchange {
     pool: Arc<Pool>,
     key: Key,
     load: Lease,
 }
 
 impl Pool {
-    pub fn take(&self, key: Key, user: &Share) -> Option<Link> {
+    pub(crate) fn take(&self, key: Key, user: &Share) -> Option<Link> {
         let mut pool = self.0.lock();
         let links = pool.get_mut(&key)?;
         let is_contested = key.version == HttpVersion::Http1 && user.is_busy();
@@ -66,7 +66,7 @@ impl Pool {
     }
 
     /// Waits briefly for a link that a busy client would take otherwise. Returns at once if there is no such client.
-    pub async fn take_from_busy_client(&self, key: Key, user: &Share) -> Option<Link> {
+    pub(crate) async fn take_from_busy_client(&self, key: Key, user: &Share) -> Option<Link> {
         let may_wait = |links: &&Links| {
             links.is_contested() && links.waiting() < HTTPS_POOL_WAITERS_MAX && !user.is_busy()
         };
@@ -83,7 +83,7 @@ impl Pool {
         None
     }
 
-    pub fn exchange(self: &Arc<Self>, key: Key, load: Lease) -> Arc<Exchange> {
+    pub(crate) fn exchange(self: &Arc<Self>, key: Key, load: Lease) -> Arc<Exchange> {
         Arc::new(Exchange {
             pool: self.clone(),
             key,
@@ -91,7 +91,7 @@ impl Pool {
         })
     }
 
-    pub fn close_idle(&self, routes: &RouteTable) {
+    pub(crate) fn close_idle(&self, routes: &RouteTable) {
         self.0.lock().retain(|key, links| {
             links.unused.retain(|(link, used_at)| {
                 !link.is_useless() && used_at.elapsed() < keep_time(link, key, routes)
@@ -121,17 +121,17 @@ impl Links {
 }
 
 impl Exchange {
-    pub fn task(&self) -> TaskId {
+    pub(crate) fn task(&self) -> TaskId {
         self.load.task
     }
 
     /// Returns the node of the task.
-    pub fn node(&self) -> NodeId {
+    pub(crate) fn node(&self) -> NodeId {
         self.load.node
     }
 
     /// Takes the link back after a complete response.
-    pub fn release(self: &Arc<Self>, link: Link) {
+    pub(crate) fn release(self: &Arc<Self>, link: Link) {
         let is_uploading = Arc::strong_count(self) > 1;
         if is_uploading {
             link.close_after_upload();
@@ -141,7 +141,7 @@ impl Exchange {
     }
 
     /// Closes the unused links to the same task. If one link has failed, the others probably would too.
-    pub fn close_siblings(&self) {
+    pub(crate) fn close_siblings(&self) {
         if let Some(links) = self.pool.0.lock().get_mut(&self.key) {
             links.unused.retain(|(link, _)| !link.is_ready());
         }

@@ -10,7 +10,7 @@ use crate::https::fairness::fair_read::poll_read_fairly;
 
 /// Writes never fail. A task can answer an upload with 413 and close, and hyper would drop that unread
 /// response after a failed write. The next read reports how the connection has ended.
-pub struct TaskStream(pub Connection);
+pub(super) struct TaskStream(pub Connection);
 
 impl AsyncRead for TaskStream {
     fn poll_read(

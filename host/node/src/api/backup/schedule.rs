@@ -27,7 +27,7 @@ const SUBJECT: &str = "scheduled backups need";
     summary = "Show the schedule for backups of the cluster, and the last backup",
     responses((status = 200, body = BackupSchedule), ApiError)
 )]
-pub async fn get(api: State) -> Result<Json<BackupSchedule>, ApiError> {
+pub(crate) async fn get(api: State) -> Result<Json<BackupSchedule>, ApiError> {
     let state = api.read().await?;
     let backups = state.scheduled_backups().ok_or_else(no_schedule)?;
     Ok(Json(BackupSchedule {
@@ -47,7 +47,7 @@ pub async fn get(api: State) -> Result<Json<BackupSchedule>, ApiError> {
     request_body = SetBackupSchedule,
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn set(
+pub(crate) async fn set(
     api: State,
     Body(request): Body<SetBackupSchedule>,
 ) -> Result<Json<Changed>, ApiError> {
@@ -124,7 +124,7 @@ pub async fn set(
     summary = "Resume the scheduled backups that a restore of the cluster has paused",
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn resume(api: State) -> Result<Json<Changed>, ApiError> {
+pub(crate) async fn resume(api: State) -> Result<Json<Changed>, ApiError> {
     let state = api.read().await?;
     let backups = state.scheduled_backups().ok_or_else(no_schedule)?;
     let opened = open_access(&api.peers, &api.seal_keys, &state, backups).await;
@@ -144,7 +144,7 @@ pub async fn resume(api: State) -> Result<Json<Changed>, ApiError> {
     summary = "End the scheduled backups of the cluster; those in the bucket remain",
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn end(api: State) -> Result<Json<Changed>, ApiError> {
+pub(crate) async fn end(api: State) -> Result<Json<Changed>, ApiError> {
     check_version(&api.read().await?, SUBJECT)?;
     change(&api, AutomationCommand::ScheduleBackups(None)).await
 }

@@ -14,7 +14,7 @@ use crate::api::error::ApiError;
 use crate::limits::{ACME_SETTING_BYTES_MAX, CERTIFICATE_CLOCK_SKEW_MAX};
 use crate::manager::certificates::chain::{Chain, ChainError};
 
-pub fn check_certificate(
+pub(super) fn check_certificate(
     request: &AddCertificate,
     now: Timestamp,
 ) -> Result<(Chain, PrivateKeyDer<'static>), ApiError> {
@@ -53,7 +53,7 @@ pub fn check_certificate(
 }
 
 /// Also replaces the roots with clean PEM, in which every manager finds all certificates.
-pub fn check_acme(change: &mut AcmeChange) -> Result<(), ApiError> {
+pub(crate) fn check_acme(change: &mut AcmeChange) -> Result<(), ApiError> {
     if let Some(roots) = &mut change.roots {
         let cleaned = clean_pem("file for --acme-ca", roots)?;
         // Blank text is invalid, but an empty one would remove the roots.

@@ -59,7 +59,7 @@ struct Access {
     params(DashboardLoginQuery),
     responses((status = 200, body = DashboardLogin), ApiError)
 )]
-pub async fn offer(
+pub(crate) async fn offer(
     api: State,
     Params(query): Params<DashboardLoginQuery>,
 ) -> Result<Json<DashboardLogin>, ApiError> {

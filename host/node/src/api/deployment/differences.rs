@@ -27,7 +27,7 @@ type Specs<'a> = BTreeMap<&'a str, &'a ServiceSpec>;
     params(("stack" = String, Path, description = "Name"), DifferenceQuery),
     responses((status = 200, body = Vec<ServiceDifference>), ApiError)
 )]
-pub async fn list(
+pub(crate) async fn list(
     api: State,
     Path(stack): Path<String>,
     Params(query): Params<DifferenceQuery>,

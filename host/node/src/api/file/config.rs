@@ -21,7 +21,7 @@ const KIND: FileKind = FileKind::Config;
     summary = "List the configs, without their contents",
     responses((status = 200, body = Vec<FileSummary>), ApiError)
 )]
-pub async fn list(api: State) -> Result<Json<Vec<FileSummary>>, ApiError> {
+pub(crate) async fn list(api: State) -> Result<Json<Vec<FileSummary>>, ApiError> {
     super::list(&api, KIND).await
 }
 
@@ -35,7 +35,7 @@ pub async fn list(api: State) -> Result<Json<Vec<FileSummary>>, ApiError> {
     request_body = CreateFile,
     responses((status = 200, body = Created), ApiError)
 )]
-pub async fn create(
+pub(crate) async fn create(
     api: State,
     Body(request): Body<CreateFile>,
 ) -> Result<Json<Created>, ApiError> {
@@ -52,7 +52,10 @@ pub async fn create(
     params(("config" = String, Path, description = "Name or id")),
     responses((status = 200, body = FileDetail), ApiError)
 )]
-pub async fn inspect(api: State, Path(name): Path<String>) -> Result<Json<FileDetail>, ApiError> {
+pub(crate) async fn inspect(
+    api: State,
+    Path(name): Path<String>,
+) -> Result<Json<FileDetail>, ApiError> {
     super::inspect(&api, KIND, &name).await
 }
 
@@ -67,7 +70,7 @@ pub async fn inspect(api: State, Path(name): Path<String>) -> Result<Json<FileDe
     request_body = UpdateFile,
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn update(
+pub(crate) async fn update(
     api: State,
     Path(name): Path<String>,
     Body(request): Body<UpdateFile>,
@@ -85,7 +88,10 @@ pub async fn update(
     params(("config" = String, Path, description = "Name or id")),
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn remove(api: State, Path(name): Path<String>) -> Result<Json<Changed>, ApiError> {
+pub(crate) async fn remove(
+    api: State,
+    Path(name): Path<String>,
+) -> Result<Json<Changed>, ApiError> {
     super::remove(&api, KIND, &name).await
 }
 
@@ -99,7 +105,7 @@ pub async fn remove(api: State, Path(name): Path<String>) -> Result<Json<Changed
     request_body = CreateFile,
     responses((status = 200, body = DeclaredFile), ApiError)
 )]
-pub async fn declare(
+pub(crate) async fn declare(
     api: State,
     Body(request): Body<CreateFile>,
 ) -> Result<Json<DeclaredFile>, ApiError> {
@@ -116,7 +122,7 @@ pub async fn declare(
     request_body = CreateFile,
     responses((status = 200, body = Option<DeclaredFile>), ApiError)
 )]
-pub async fn find(
+pub(crate) async fn find(
     api: State,
     Body(request): Body<CreateFile>,
 ) -> Result<Json<Option<DeclaredFile>>, ApiError> {

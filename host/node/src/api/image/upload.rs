@@ -26,7 +26,7 @@ use crate::worker::images::{Named, Patch, StoredImage};
     request_body(content = Vec<u8>, content_type = "application/octet-stream"),
     responses((status = 200, body = ImageSummary), ApiError)
 )]
-pub async fn import(
+pub(crate) async fn import(
     api: State,
     Params(import): Params<ImportImage>,
     request: Request,
@@ -46,7 +46,7 @@ pub async fn import(
     params(PatchBase),
     responses((status = 200, body = ImageSignature), ApiError)
 )]
-pub async fn signature(
+pub(crate) async fn signature(
     api: State,
     Params(query): Params<PatchBase>,
 ) -> Result<Json<ImageSignature>, ApiError> {
@@ -89,7 +89,7 @@ pub async fn signature(
     request_body(content = Vec<u8>, content_type = "application/octet-stream"),
     responses((status = 200, body = ImageSummary), ApiError)
 )]
-pub async fn patch(
+pub(crate) async fn patch(
     api: State,
     Params(query): Params<PatchImage>,
     request: Request,

@@ -19,7 +19,7 @@ use crate::limits::{LOG_END_WAIT, LOG_EVENTS_WAITING_MAX};
 use crate::worker::logs::{self, Cursor, LogEvent, LogSource};
 
 /// Reads the log of `task`, which is assigned to `node`.
-pub fn read(
+pub(super) fn read(
     api: Arc<Context>,
     cluster: Cluster,
     node: NodeId,

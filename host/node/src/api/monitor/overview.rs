@@ -34,7 +34,7 @@ const HISTORY_PERIOD_DEFAULT: Duration = Duration::from_secs(3600);
     summary = "Show the nodes, services, calls, volumes, routes and problems, with the current load",
     responses((status = 200, body = Overview), ApiError)
 )]
-pub async fn overview(api: State) -> Result<Json<Overview>, ApiError> {
+pub(crate) async fn overview(api: State) -> Result<Json<Overview>, ApiError> {
     let cluster = api.cluster()?;
     let situation = situation::current(&api.monitoring.monitor, &cluster, LOAD_AGE_MAX).await;
     let leader = cluster.leadership().borrow().leader;
@@ -53,7 +53,7 @@ pub async fn overview(api: State) -> Result<Json<Overview>, ApiError> {
     params(TaskPageQuery),
     responses((status = 200, body = TaskPage), ApiError)
 )]
-pub async fn tasks(
+pub(crate) async fn tasks(
     api: State,
     Params(query): Params<TaskPageQuery>,
 ) -> Result<Json<TaskPage>, ApiError> {
@@ -85,7 +85,7 @@ pub async fn tasks(
     params(HistoryQuery),
     responses((status = 200, body = History), ApiError)
 )]
-pub async fn history(
+pub(crate) async fn history(
     api: State,
     Params(query): Params<HistoryQuery>,
 ) -> Result<Json<History>, ApiError> {

@@ -28,7 +28,7 @@ pub(in crate::api) struct Port {
 }
 
 impl Port {
-    pub async fn open(shared: &Shared, address: SocketAddr) -> Port {
+    pub(crate) async fn open(shared: &Shared, address: SocketAddr) -> Port {
         let listener = bind(shared, address).await;
         if listener.is_none() {
             info!(%address, "the port for metrics is not free; the node opens it as soon as it is");

@@ -34,7 +34,7 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
     params(("service" = String, Path, description = "Name or id"), ProfileQuery),
     responses((status = 200, body = Profile), ApiError)
 )]
-pub async fn profile(
+pub(crate) async fn profile(
     api: State,
     Path(name): Path<String>,
     Params(query): Params<ProfileQuery>,

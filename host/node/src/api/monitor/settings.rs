@@ -14,7 +14,7 @@ use super::super::Context;
 use super::super::certificate::store;
 use super::super::error::ApiError;
 
-pub async fn commands(
+pub(crate) async fn commands(
     api: &Context,
     state: &ClusterState,
     mut change: MonitoringChange,
@@ -49,7 +49,7 @@ pub async fn commands(
 }
 
 /// Sends a test message to a new webhook. Returns a warning if that fails.
-pub async fn try_webhook(api: &Context, url: &str) -> Option<String> {
+pub(crate) async fn try_webhook(api: &Context, url: &str) -> Option<String> {
     let url = parse_url("--notify", url).ok()?;
     let message = test_message(&api.peers.local().cluster().to_string(), api.clock.now());
     let sending = async {
@@ -69,7 +69,7 @@ pub async fn try_webhook(api: &Context, url: &str) -> Option<String> {
 }
 
 /// `subject` is the start of the sentence.
-pub fn check_version(state: &ClusterState, subject: &str) -> Result<(), ApiError> {
+pub(crate) fn check_version(state: &ClusterState, subject: &str) -> Result<(), ApiError> {
     if state.cluster_version() < ClusterVersion::V0_4 {
         return Err(ApiError::conflict(format!(
             "{subject} version 0.4 on all managers; upgrade them first"

@@ -53,7 +53,7 @@ struct Callers(Index, HashMap<IpAddr, String>);
         ApiError
     )
 )]
-pub async fn tap(api: State, Path(name): Path<String>) -> Result<Response, ApiError> {
+pub(crate) async fn tap(api: State, Path(name): Path<String>) -> Result<Response, ApiError> {
     let state = api.read().await?;
     let service = state.find_service(&name)?;
     api.check_owns(&state, Object::service(service))?;

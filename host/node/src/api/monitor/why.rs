@@ -22,7 +22,7 @@ use crate::manager::monitor::{calculate, situation};
     summary = "List what is wrong in the cluster, the worst first",
     responses((status = 200, body = Vec<Problem>), ApiError)
 )]
-pub async fn problems(api: State) -> Result<Json<Vec<Problem>>, ApiError> {
+pub(crate) async fn problems(api: State) -> Result<Json<Vec<Problem>>, ApiError> {
     let situation =
         situation::current(&api.monitoring.monitor, &api.cluster()?, LOAD_AGE_MAX).await;
     Ok(Json(calculate(move || situation.problems()).await))
@@ -37,7 +37,7 @@ pub async fn problems(api: State) -> Result<Json<Vec<Problem>>, ApiError> {
     params(WhyQuery),
     responses((status = 200, body = Vec<Explanation>), ApiError)
 )]
-pub async fn why(
+pub(crate) async fn why(
     api: State,
     Params(query): Params<WhyQuery>,
 ) -> Result<Json<Vec<Explanation>>, ApiError> {
@@ -76,7 +76,7 @@ pub async fn why(
     params(ForecastQuery),
     responses((status = 200, body = Vec<Forecast>), ApiError)
 )]
-pub async fn forecast(
+pub(crate) async fn forecast(
     api: State,
     Params(query): Params<ForecastQuery>,
 ) -> Result<Json<Vec<Forecast>>, ApiError> {

@@ -32,7 +32,7 @@ pub(super) struct Objects<'a> {
 
 impl<'a> Objects<'a> {
     /// Only the owners of the original have their values compared with its own. Others could confirm guesses that way.
-    pub async fn new(
+    pub(super) async fn new(
         api: &'a Context,
         state: &'a ClusterState,
         row: &'a Preview,
@@ -68,7 +68,7 @@ impl<'a> Objects<'a> {
         })
     }
 
-    pub async fn prepare(
+    pub(super) async fn prepare(
         &mut self,
         request: &DeployPreview,
         confiner: &mut Confiner<'_>,
@@ -122,7 +122,7 @@ impl<'a> Objects<'a> {
         Ok(())
     }
 
-    pub fn drop_variables(&self, wanted: &mut PreviewService, confiner: &mut Confiner<'_>) {
+    pub(super) fn drop_variables(&self, wanted: &mut PreviewService, confiner: &mut Confiner<'_>) {
         let env = &mut wanted.deploy.service.env;
         for name in &wanted.private_variables {
             if env
@@ -144,7 +144,7 @@ impl<'a> Objects<'a> {
     }
 
     /// No key of a compose file gives this name, because it has a dot.
-    pub fn scrub_network(&mut self) -> NetworkId {
+    pub(super) fn scrub_network(&mut self) -> NetworkId {
         let labels = Confiner::new(self.row, self.allowance).labels(&Labels::new());
         self.own_network(format!("{}_scrub.data", self.row.stack), labels, true)
     }

@@ -28,7 +28,7 @@ use crate::limits::API_STALE_TRIES_MAX;
     request_body = CreateService,
     responses((status = 200, body = Checked), ApiError)
 )]
-pub async fn check(
+pub(crate) async fn check(
     api: State,
     Body(request): Body<CreateService>,
 ) -> Result<Json<Checked>, ApiError> {
@@ -65,7 +65,7 @@ pub async fn check(
     request_body = CreateService,
     responses((status = 200, body = Declared), ApiError)
 )]
-pub async fn declare(
+pub(crate) async fn declare(
     api: State,
     client: ClientVersion,
     Body(request): Body<CreateService>,
@@ -144,7 +144,7 @@ pub async fn declare(
 }
 
 /// Returns the spec for a complete description, and warnings.
-pub async fn described_spec(
+pub(crate) async fn described_spec(
     api: &Context,
     state: &ClusterState,
     mut request: CreateService,

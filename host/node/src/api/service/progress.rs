@@ -20,7 +20,7 @@ use crate::manager::progress::{RunTimes, progress};
 
 /// Streams the progress of a service: first the current one, then a line after each change. The
 /// stream ends when the progress is final, or with an error if the cluster loses its quorum.
-pub async fn watch(api: State, name: &str) -> Result<Response, ApiError> {
+pub(super) async fn watch(api: State, name: &str) -> Result<Response, ApiError> {
     let cluster = api.cluster()?;
     let service = find_any(&cluster.read().await?, name)?.id;
     let run_times = RunTimes::since(api.clock.now());

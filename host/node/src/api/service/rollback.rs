@@ -2,7 +2,7 @@
 use minicloud_core::spec::{Mount, ServiceSpec};
 
 /// Names each mount whose data the service would no longer find at its path.
-pub fn warnings(current: &ServiceSpec, earlier: &ServiceSpec) -> Vec<String> {
+pub(crate) fn warnings(current: &ServiceSpec, earlier: &ServiceSpec) -> Vec<String> {
     let mut warnings = Vec::new();
     for mount in &current.task.mounts {
         let Mount { source, target, .. } = mount;

@@ -11,13 +11,13 @@ use super::sharing::Sharing;
 use crate::api::usage::QueryAnswer;
 
 #[derive(Default)]
-pub struct Report {
+pub(super) struct Report {
     pub urls: Vec<String>,
     pub warnings: Vec<String>,
     pub is_pending: bool,
 }
 
-pub async fn report(api: &Context, state: &ClusterState, service: &Service) -> Report {
+pub(super) async fn report(api: &Context, state: &ClusterState, service: &Service) -> Report {
     let mut report = Report::default();
     if !concerns_routes(state, service) {
         return report;
@@ -81,7 +81,7 @@ fn concerns_routes(state: &ClusterState, service: &Service) -> bool {
         && (!service.spec.routes.is_empty() || takes_port && !state.route_hosts().is_empty())
 }
 
-pub fn url(host: &str, port: u16, path: &str) -> String {
+pub(crate) fn url(host: &str, port: u16, path: &str) -> String {
     if port == RoutePorts::STANDARD.https {
         format!("https://{host}{path}")
     } else {

@@ -4,13 +4,13 @@ use minicloud_core::limits::WEIGHT_MAX;
 use minicloud_core::state::{ClusterState, Service};
 
 /// The services that have one route, in the order in which they got it.
-pub struct Sharing<'a> {
+pub(super) struct Sharing<'a> {
     route: String,
     services: Vec<&'a Service>,
 }
 
 impl<'a> Sharing<'a> {
-    pub fn of(state: &'a ClusterState, route: String) -> Sharing<'a> {
+    pub(super) fn of(state: &'a ClusterState, route: String) -> Sharing<'a> {
         let mut services: Vec<&Service> = Vec::new();
         for service in state.services.values() {
             if !service.removing && service.routed_since.contains_key(&route) {
@@ -23,7 +23,7 @@ impl<'a> Sharing<'a> {
     }
 
     /// Whether the service gets requests while all services are healthy.
-    pub fn gives_requests_to(&self, service: &Service) -> bool {
+    pub(super) fn gives_requests_to(&self, service: &Service) -> bool {
         let weights: Vec<_> = self
             .services
             .iter()
@@ -34,7 +34,7 @@ impl<'a> Sharing<'a> {
     }
 
     /// Explains why the service does not get the share that its user may expect.
-    pub fn warning(&self, service: &Service) -> Option<String> {
+    pub(super) fn warning(&self, service: &Service) -> Option<String> {
         let (route, name) = (&self.route, &service.spec.name);
         let (main, weights, all) = (self.main(), self.weights(), u32::from(WEIGHT_MAX));
 

@@ -11,7 +11,11 @@ use super::super::Context;
 use super::super::task::node_name;
 use crate::api::usage::{Query, QueryAnswer};
 
-pub async fn of_service(api: &Context, state: &ClusterState, service: &Service) -> ServiceUsage {
+pub(crate) async fn of_service(
+    api: &Context,
+    state: &ClusterState,
+    service: &Service,
+) -> ServiceUsage {
     let mut running: Vec<&Task> = state
         .tasks_of_service(service.id)
         .map(|task| &**task)
@@ -30,7 +34,7 @@ pub async fn of_service(api: &Context, state: &ClusterState, service: &Service) 
     }
 }
 
-pub fn line(state: &ClusterState, task: &Task, usage: Option<&TaskUsage>) -> TaskUsageLine {
+pub(crate) fn line(state: &ClusterState, task: &Task, usage: Option<&TaskUsage>) -> TaskUsageLine {
     let memory_limit_bytes = match state.template(task).resources.limit_memory_bytes {
         0 => TASK_MEMORY_DEFAULT_BYTES,
         limit => limit,
@@ -61,7 +65,7 @@ async fn ask(api: &Context, tasks: &[&Task]) -> BTreeMap<TaskId, TaskUsage> {
 }
 
 /// Groups tasks by their node. Tasks that are not assigned to a node are left out.
-pub fn by_node<'a>(tasks: impl Iterator<Item = &'a Task>) -> BTreeMap<NodeId, Vec<TaskId>> {
+pub(crate) fn by_node<'a>(tasks: impl Iterator<Item = &'a Task>) -> BTreeMap<NodeId, Vec<TaskId>> {
     let mut by_node: BTreeMap<NodeId, Vec<TaskId>> = BTreeMap::new();
     for task in tasks {
         if let Some(node) = task.node {

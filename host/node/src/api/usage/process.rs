@@ -5,7 +5,7 @@ use minicloud_client::types::NodeUsage;
 use rustix::time::{ClockId, clock_gettime};
 
 /// Returns the current usage. `uptime` is the time since the start of the node.
-pub fn usage(uptime: Duration) -> NodeUsage {
+pub(super) fn usage(uptime: Duration) -> NodeUsage {
     NodeUsage {
         cpu_us: cpu_us(),
         uptime_us: micros(uptime),

@@ -19,7 +19,7 @@ use super::super::{Context, State};
     summary = "List the objects that more than one stack claims",
     responses((status = 200, body = Vec<StackConflict>), ApiError)
 )]
-pub async fn conflicts(api: State) -> Result<Json<Vec<StackConflict>>, ApiError> {
+pub(crate) async fn conflicts(api: State) -> Result<Json<Vec<StackConflict>>, ApiError> {
     Ok(Json(api.read().await?.stack_conflicts()))
 }
 
@@ -32,7 +32,7 @@ pub async fn conflicts(api: State) -> Result<Json<Vec<StackConflict>>, ApiError>
     summary = "End the conflicts of all objects that have a stack, and leave them there",
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn accept(api: State) -> Result<Json<Changed>, ApiError> {
+pub(crate) async fn accept(api: State) -> Result<Json<Changed>, ApiError> {
     change(&api, AccessCommand::AcceptOwners).await.map(Json)
 }
 
@@ -46,7 +46,7 @@ pub async fn accept(api: State) -> Result<Json<Changed>, ApiError> {
     request_body = AssignObjects,
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn assign(
+pub(crate) async fn assign(
     api: State,
     Body(request): Body<AssignObjects>,
 ) -> Result<Json<Changed>, ApiError> {

@@ -43,7 +43,7 @@ const ACCESS_BYTES_MAX: usize = 256 << 10;
     request_body = SetVolumeBackup,
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn set(
+pub(crate) async fn set(
     api: State,
     Path(name): Path<String>,
     Body(request): Body<SetVolumeBackup>,
@@ -111,7 +111,7 @@ pub async fn set(
     params(("volume" = String, Path, description = "Name or id")),
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn end(api: State, Path(name): Path<String>) -> Result<Json<Changed>, ApiError> {
+pub(crate) async fn end(api: State, Path(name): Path<String>) -> Result<Json<Changed>, ApiError> {
     let state = site::read(&api).await?;
     commit(&api, state.find_volume(&name)?, None).await
 }
@@ -126,7 +126,7 @@ pub async fn end(api: State, Path(name): Path<String>) -> Result<Json<Changed>, 
     params(("volume" = String, Path, description = "Name or id")),
     responses((status = 200, body = BackupKey), ApiError)
 )]
-pub async fn key(api: State, Path(name): Path<String>) -> Result<Json<BackupKey>, ApiError> {
+pub(crate) async fn key(api: State, Path(name): Path<String>) -> Result<Json<BackupKey>, ApiError> {
     let state = site::read(&api).await?;
     let volume = state.find_volume(&name)?;
     let key = stored_access(&api, &state, volume).await?.key;
@@ -145,7 +145,7 @@ pub async fn key(api: State, Path(name): Path<String>) -> Result<Json<BackupKey>
     request_body = VerifyBackup,
     responses((status = 200, body = VerifiedBackup), ApiError)
 )]
-pub async fn verify(
+pub(crate) async fn verify(
     api: State,
     Path(name): Path<String>,
     Body(request): Body<VerifyBackup>,

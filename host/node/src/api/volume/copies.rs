@@ -30,7 +30,7 @@ use super::super::{Shared, State};
     request_body = CopiesChange,
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn update(
+pub(crate) async fn update(
     api: State,
     Path(name): Path<String>,
     Body(change): Body<CopiesChange>,
@@ -82,7 +82,7 @@ fn conflicting_mount(state: &ClusterState, id: VolumeId) -> Option<String> {
     request_body = RecoverVolume,
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn recover(
+pub(crate) async fn recover(
     api: State,
     Path(name): Path<String>,
     Body(request): Body<RecoverVolume>,

@@ -34,7 +34,7 @@ const PIECE_BYTES: u64 = 256 << 10;
     params(("volume" = String, Path, description = "Name or id"), VolumePath),
     responses((status = 200, body = Vec<u8>, content_type = "application/octet-stream"), ApiError)
 )]
-pub async fn download(
+pub(crate) async fn download(
     api: State,
     Path(name): Path<String>,
     Params(part): Params<VolumePath>,

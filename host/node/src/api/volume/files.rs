@@ -26,7 +26,7 @@ use crate::worker::volumes::work::{Job, next_piece, pieces};
     params(("volume" = String, Path, description = "Name or id"), ListFiles),
     responses((status = 200, body = Vec<VolumeFile>), ApiError)
 )]
-pub async fn list(
+pub(crate) async fn list(
     api: State,
     Path(name): Path<String>,
     Params(request): Params<ListFiles>,
@@ -54,7 +54,7 @@ pub async fn list(
     request_body = ExportVolume,
     responses((status = 200, body = Vec<u8>, content_type = "application/x-tar"), ApiError)
 )]
-pub async fn export(
+pub(crate) async fn export(
     api: State,
     Path(name): Path<String>,
     headers: HeaderMap,
@@ -85,7 +85,7 @@ pub async fn export(
     request_body(content = Vec<u8>, content_type = "application/x-tar"),
     responses((status = 200, body = ImportedFiles), ApiError)
 )]
-pub async fn import(
+pub(crate) async fn import(
     api: State,
     Path(name): Path<String>,
     Params(folder): Params<VolumePath>,

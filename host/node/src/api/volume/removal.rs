@@ -28,7 +28,7 @@ use crate::limits::VOLUME_REMOVAL_WAIT;
     params(("volume" = String, Path, description = "Name or id"), RemoveVolume),
     responses((status = 200, body = ChangedVolume), ApiError)
 )]
-pub async fn remove(
+pub(crate) async fn remove(
     api: State,
     Path(name): Path<String>,
     Params(request): Params<RemoveVolume>,
@@ -73,7 +73,7 @@ pub async fn remove(
     summary = "List the removed volumes and snapshots whose data is kept",
     responses((status = 200, body = Vec<DeletedVolume>), ApiError)
 )]
-pub async fn list(api: State) -> Result<Json<Vec<DeletedVolume>>, ApiError> {
+pub(crate) async fn list(api: State) -> Result<Json<Vec<DeletedVolume>>, ApiError> {
     let state = api.read().await?;
     let mut deleted = Vec::new();
     for (row, _) in state.deleted_volumes() {
@@ -97,7 +97,7 @@ pub async fn list(api: State) -> Result<Json<Vec<DeletedVolume>>, ApiError> {
     request_body = UndeleteVolume,
     responses((status = 200, body = ChangedVolume), ApiError)
 )]
-pub async fn undelete(
+pub(crate) async fn undelete(
     api: State,
     Path(name): Path<String>,
     Body(request): Body<UndeleteVolume>,
@@ -146,7 +146,7 @@ pub async fn undelete(
     request_body = ExternalVolume,
     responses((status = 200, body = Changed), ApiError)
 )]
-pub async fn set_external(
+pub(crate) async fn set_external(
     api: State,
     Path(name): Path<String>,
     Body(request): Body<ExternalVolume>,

@@ -38,7 +38,7 @@ enum Source {
     request_body = RestoreVolume,
     responses((status = 200, body = RestoredVolume), ApiError)
 )]
-pub async fn restore(
+pub(crate) async fn restore(
     api: State,
     Path(name): Path<String>,
     Body(request): Body<RestoreVolume>,

@@ -26,7 +26,7 @@ use crate::worker::volumes::work::Job;
     summary = "List the snapshots of all volumes",
     responses((status = 200, body = Vec<SnapshotSummary>), ApiError)
 )]
-pub async fn list(api: State) -> Result<Json<Vec<SnapshotSummary>>, ApiError> {
+pub(crate) async fn list(api: State) -> Result<Json<Vec<SnapshotSummary>>, ApiError> {
     let state = api.read().await?;
     let mut snapshots = Vec::new();
     for row in state.volumes.values().filter(|row| !row.removing) {
@@ -59,7 +59,7 @@ pub async fn list(api: State) -> Result<Json<Vec<SnapshotSummary>>, ApiError> {
     request_body = CopyVolume,
     responses((status = 200, body = Created), ApiError)
 )]
-pub async fn create(
+pub(crate) async fn create(
     api: State,
     Path(volume): Path<String>,
     Body(request): Body<CopyVolume>,
@@ -94,7 +94,7 @@ pub async fn create(
     request_body = CopyVolume,
     responses((status = 200, body = Created), ApiError)
 )]
-pub async fn clone(
+pub(crate) async fn clone(
     api: State,
     Path(volume): Path<String>,
     Body(request): Body<CopyVolume>,

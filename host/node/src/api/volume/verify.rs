@@ -24,7 +24,7 @@ use crate::worker::volumes::work::Job;
     request_body = VerifyVolume,
     responses((status = 200, body = VerifiedVolume), ApiError)
 )]
-pub async fn verify(
+pub(crate) async fn verify(
     api: State,
     Path(name): Path<String>,
     Body(request): Body<VerifyVolume>,

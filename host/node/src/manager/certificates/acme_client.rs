@@ -23,14 +23,14 @@ const USER_AGENT: &str = concat!("minicloud/", env!("CARGO_PKG_VERSION"));
 
 /// The connections of one attempt. Cheap to clone.
 #[derive(Clone)]
-pub struct AcmeClient {
+pub(super) struct AcmeClient {
     http: reqwest::Client,
     retry_after: Arc<Mutex<Option<Duration>>>,
 }
 
 impl AcmeClient {
     /// Without `roots`, this reads the roots of the system from the disk.
-    pub fn new(roots: Option<&str>) -> reqwest::Result<AcmeClient> {
+    pub(super) fn new(roots: Option<&str>) -> reqwest::Result<AcmeClient> {
         let mut builder = reqwest::Client::builder()
             .https_only(true)
             .user_agent(USER_AGENT)
@@ -46,12 +46,12 @@ impl AcmeClient {
     }
 
     /// Returns the delay that the last answer asked for.
-    pub fn retry_after(&self) -> Option<Duration> {
+    pub(super) fn retry_after(&self) -> Option<Duration> {
         *self.retry_after.lock()
     }
 
     /// Returns a document that needs no account. It is null if the server has none, or if it is not JSON.
-    pub async fn get(&self, url: &str) -> Result<Value, Failed> {
+    pub(super) async fn get(&self, url: &str) -> Result<Value, Failed> {
         let (head, _, json) = self.exchange(self.http.get(url)).await?;
         Ok(if head.status.is_success() {
             json

@@ -8,20 +8,20 @@ use crate::limits::ACME_RETRY_AFTER_DEFAULT;
 /// An error whose cause is known. All other errors count as outages.
 #[derive(Clone, Debug, thiserror::Error)]
 #[error("{reason}")]
-pub struct Failed {
+pub(super) struct Failed {
     pub cause: Cause,
     pub reason: String,
 }
 
 impl Failed {
-    pub fn new(cause: Cause, reason: impl Into<String>) -> Failed {
+    pub(super) fn new(cause: Cause, reason: impl Into<String>) -> Failed {
         Failed {
             cause,
             reason: reason.into(),
         }
     }
 
-    pub fn of(error: &anyhow::Error) -> Failed {
+    pub(super) fn of(error: &anyhow::Error) -> Failed {
         let known = match error.downcast_ref() {
             Some(Error::Api(problem)) => return Failed::of_problem(problem),
             Some(Error::Json(_)) => {
@@ -55,11 +55,11 @@ impl Failed {
 }
 
 /// Whether the server no longer accepts the account.
-pub fn is_account_lost(error: &Error) -> bool {
+pub(super) fn is_account_lost(error: &Error) -> bool {
     matches!(error, Error::Api(problem) if matches!(kind(problem), "accountDoesNotExist" | "unauthorized"))
 }
 
-pub fn detail(problem: &Problem) -> &str {
+pub(super) fn detail(problem: &Problem) -> &str {
     problem.detail.as_deref().unwrap_or(kind(problem))
 }
 

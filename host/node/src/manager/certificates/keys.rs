@@ -13,15 +13,15 @@ const SLOW_KEY_BITS: usize = 384;
 
 /// Finds the certificates with P-384, which versions before 0.5 have obtained. It reads each one only once.
 #[derive(Default)]
-pub struct SlowKeys(BTreeMap<FileId, bool>);
+pub(super) struct SlowKeys(BTreeMap<FileId, bool>);
 
-pub fn new_key() -> Result<KeyPair, rcgen::Error> {
+pub(super) fn new_key() -> Result<KeyPair, rcgen::Error> {
     KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)
 }
 
 impl SlowKeys {
     /// The root of the local authority does not count. Users have imported it, and it signs no handshake.
-    pub fn find(&mut self, state: &ClusterState) -> BTreeSet<CertificateId> {
+    pub(super) fn find(&mut self, state: &ClusterState) -> BTreeSet<CertificateId> {
         let (earlier, mut slow) = (std::mem::take(&mut self.0), BTreeSet::new());
         for row in state.certificates.values() {
             let Some(issued) = row.issued.as_ref().filter(|_| row.source.is_automatic()) else {

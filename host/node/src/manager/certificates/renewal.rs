@@ -16,7 +16,7 @@ use super::acme_client::AcmeClient;
 use super::failed::Failed;
 
 /// A failure is no problem of the certificate, which is then renewed at the usual time.
-pub async fn ask(row: &Certificate, settings: &AcmeSettings) -> RenewalAnswer {
+pub(super) async fn ask(row: &Certificate, settings: &AcmeSettings) -> RenewalAnswer {
     let Some(id) = row.issued.as_ref().and_then(identifier) else {
         return RenewalAnswer::Unavailable;
     };
@@ -34,7 +34,7 @@ pub async fn ask(row: &Certificate, settings: &AcmeSettings) -> RenewalAnswer {
 }
 
 /// Returns `None` if the certificate does not name the key of its issuer.
-pub fn identifier(issued: &Issued) -> Option<CertificateIdentifier<'static>> {
+pub(super) fn identifier(issued: &Issued) -> Option<CertificateIdentifier<'static>> {
     let der = CertificateDer::from_pem_slice(issued.chain.as_bytes()).ok()?;
     let (_, leaf) = x509_parser::parse_x509_certificate(&der).ok()?;
 

@@ -9,7 +9,7 @@ use minicloud_core::state::ClusterState;
 use minicloud_core::time::Timestamp;
 
 /// Returns a warning if the host has no valid certificate, and will not get one within a moment.
-pub fn certificate_problem(
+pub(crate) fn certificate_problem(
     state: &ClusterState,
     route_host: &str,
     now: Timestamp,
@@ -45,7 +45,11 @@ pub fn certificate_problem(
 }
 
 /// Returns warnings for the routes that a change has left without a certificate.
-pub fn new_problems(before: &ClusterState, after: &ClusterState, now: Timestamp) -> Vec<String> {
+pub(crate) fn new_problems(
+    before: &ClusterState,
+    after: &ClusterState,
+    now: Timestamp,
+) -> Vec<String> {
     let mut warnings = Vec::new();
     for host in after.route_hosts() {
         if certificate_problem(before, host, now).is_none() {
@@ -56,7 +60,7 @@ pub fn new_problems(before: &ClusterState, after: &ClusterState, now: Timestamp)
 }
 
 /// `routed` contains the hosts of all routes.
-pub fn detail(
+pub(crate) fn detail(
     state: &ClusterState,
     routed: &BTreeSet<&str>,
     row: &Certificate,

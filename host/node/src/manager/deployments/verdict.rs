@@ -256,6 +256,6 @@ pub(super) fn error_of(task: &Task) -> String {
 }
 
 /// Tasks choose these texts, and the state keeps them.
-pub fn cut(text: &str) -> String {
+pub(crate) fn cut(text: &str) -> String {
     format!("{text:.DEPLOYMENT_TEXT_CHARS_MAX$}")
 }

@@ -41,7 +41,11 @@ pub(super) struct Holder {
 impl Sessions {
     /// Gives the session of the node to the sender of `hello`, and ends the previous one. If the
     /// sender is a copy, the error contains the address of the original.
-    pub async fn claim(&self, node: NodeId, hello: &Hello) -> Result<Arc<Holder>, SocketAddr> {
+    pub(super) async fn claim(
+        &self,
+        node: NodeId,
+        hello: &Hello,
+    ) -> Result<Arc<Holder>, SocketAddr> {
         loop {
             let rival = {
                 let mut holders = self.holders.lock();
@@ -65,7 +69,7 @@ impl Sessions {
     }
 
     /// Whether this copy deserves an event. A copy with version 0.3 or older asks again and again.
-    pub fn is_news(&self, node: NodeId, copy: SocketAddr) -> bool {
+    pub(super) fn is_news(&self, node: NodeId, copy: SocketAddr) -> bool {
         let mut reported = self.reported.lock();
         reported.retain(|_, (_, at)| at.elapsed() < COPY_REPORT_INTERVAL);
         if reported.get(&node).is_some_and(|(last, _)| *last == copy) {
@@ -86,7 +90,7 @@ impl Holder {
         }
     }
 
-    pub fn record_message(&self) {
+    pub(super) fn record_message(&self) {
         self.heard.send_replace(Instant::now());
     }
 

@@ -37,13 +37,16 @@ pub(crate) struct Asker {
 
 impl Asker {
     /// `serve_own` gets the streams to this node.
-    pub fn new(peers: Peers, serve_own: impl Fn(BoxStream) + Send + Sync + 'static) -> Asker {
+    pub(crate) fn new(
+        peers: Peers,
+        serve_own: impl Fn(BoxStream) + Send + Sync + 'static,
+    ) -> Asker {
         let serve_own = Box::new(serve_own);
         Asker { peers, serve_own }
     }
 
     /// Sends a question to a node, which can be this one. Returns the stream with the answers.
-    pub async fn ask(&self, node: NodeId, question: &Question) -> io::Result<BoxStream> {
+    pub(crate) async fn ask(&self, node: NodeId, question: &Question) -> io::Result<BoxStream> {
         let mut stream = if node == self.peers.local().node() {
             let (near, far) = memory_stream::pair();
             (self.serve_own)(far);

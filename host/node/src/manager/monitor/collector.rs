@@ -19,7 +19,7 @@ use super::{FOLDER, Monitor, Question, calculate};
 const HISTORY: &str = "history";
 
 #[derive(Default)]
-pub struct Collector {
+pub(crate) struct Collector {
     /// Held during a poll, so that all who wait share its result.
     polled: tokio::sync::Mutex<Option<(Instant, Arc<Load>)>>,
     reports: Arc<Mutex<Reports>>,

@@ -15,7 +15,7 @@ use crate::manager::certificates::status::certificate_problem;
 use crate::manager::progress::desired_tasks;
 
 /// The measurements in the result can be up to `age_max` old.
-pub async fn current(monitor: &Monitor, cluster: &Cluster, age_max: Duration) -> Situation {
+pub(crate) async fn current(monitor: &Monitor, cluster: &Cluster, age_max: Duration) -> Situation {
     let load = collector::load(monitor, &cluster.state(), age_max).await;
     let missing_managers = missing_managers(cluster, &load).await;
     let (state, now) = (cluster.state(), monitor.clock.now());

@@ -14,7 +14,7 @@ use crate::manager::progress;
 /// The tasks of one slot for the current version of the job, oldest first. There is at least one.
 type SlotTasks<'a> = Vec<&'a Arc<Task>>;
 
-pub fn count(state: &ClusterState, service: &Service) -> JobCount {
+pub(crate) fn count(state: &ClusterState, service: &Service) -> JobCount {
     let slots = slots(state, service);
     let complete_slots = slots.values().filter(|tasks| is_complete(service, tasks));
     let completed = progress::count(complete_slots.count());
@@ -25,7 +25,7 @@ pub fn count(state: &ClusterState, service: &Service) -> JobCount {
     JobCount { completed, total }
 }
 
-pub fn schedule(service: &Service) -> Option<ScheduleStatus> {
+pub(crate) fn schedule(service: &Service) -> Option<ScheduleStatus> {
     Some(ScheduleStatus {
         settings: service.spec.automation.schedule.clone()?,
         is_paused: service.runs.is_paused,
@@ -34,7 +34,7 @@ pub fn schedule(service: &Service) -> Option<ScheduleStatus> {
     })
 }
 
-pub fn progress(state: &ClusterState, service: &Service) -> Progress {
+pub(crate) fn progress(state: &ClusterState, service: &Service) -> Progress {
     let slots = slots(state, service);
     let job = count(state, service);
     let tasks: Vec<&Arc<Task>> = state.tasks_of_service(service.id).collect();

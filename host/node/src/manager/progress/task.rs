@@ -4,7 +4,7 @@ use minicloud_core::limits::LOST_NODES_MAX;
 use minicloud_core::state::{ClusterState, Slot, Task};
 
 /// Explains why the task stays on a node that is down, if it may be the cause.
-pub fn suspicion(state: &ClusterState, task: &Task) -> Option<String> {
+pub(crate) fn suspicion(state: &ClusterState, task: &Task) -> Option<String> {
     let service = state.services.get(&task.service)?;
     state.is_suspect(task).then(|| {
         format!(
@@ -16,7 +16,7 @@ pub fn suspicion(state: &ClusterState, task: &Task) -> Option<String> {
 }
 
 /// Returns the number of the replica, or `None` for a task of a global service or global job.
-pub fn slot_number(slot: Slot) -> Option<u32> {
+pub(crate) fn slot_number(slot: Slot) -> Option<u32> {
     match slot {
         Slot::Replica(number) => Some(number),
         Slot::Node(_) => None,
@@ -25,7 +25,7 @@ pub fn slot_number(slot: Slot) -> Option<u32> {
 
 /// Returns the hostname of a node. If several nodes have the same hostname, the id is added. If the
 /// node was removed, returns only the id.
-pub fn node_name(state: &ClusterState, node: Option<NodeId>) -> Option<String> {
+pub(crate) fn node_name(state: &ClusterState, node: Option<NodeId>) -> Option<String> {
     let id = node?;
     let Some(node) = state.nodes.get(&id) else {
         return Some(id.to_string());

@@ -14,7 +14,7 @@ use crate::limits::{DATA_DIR_LOCK_POLL_INTERVAL, DATA_DIR_LOCK_TIMEOUT};
 
 /// The locked file.
 #[derive(Debug)]
-pub struct Lock(File);
+pub(super) struct Lock(File);
 
 impl Drop for Lock {
     /// Closing the file is not enough. A child process that has just been started still has the

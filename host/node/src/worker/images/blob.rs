@@ -52,7 +52,7 @@ enum BlobAnswer {
 }
 
 /// Fetches a component into the store. Returns `None` if the peer does not have it.
-pub async fn get(
+pub(super) async fn get(
     stream: &mut BoxStream,
     store: &Store,
     digest: Digest,
@@ -67,7 +67,7 @@ pub async fn get(
 }
 
 /// Requests a component. Returns its size, or `None` if the peer does not have it.
-pub async fn request(stream: &mut BoxStream, digest: Digest) -> io::Result<Option<u64>> {
+pub(super) async fn request(stream: &mut BoxStream, digest: Digest) -> io::Result<Option<u64>> {
     frame::write(stream, &BlobRequest::Get { digest }).await?;
     stream.shutdown().await?;
 

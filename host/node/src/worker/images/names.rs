@@ -27,7 +27,7 @@ pub struct Named {
     pub manifest: Option<String>,
 }
 
-pub struct Names {
+pub(super) struct Names {
     path: PathBuf,
     named: Mutex<BTreeMap<String, Named>>,
     /// Held during a change, so that readers need not wait for the disk.
@@ -36,7 +36,7 @@ pub struct Names {
 
 impl Names {
     /// Reads `names.json` in `directory`, if it exists.
-    pub fn open(directory: &Path) -> io::Result<Names> {
+    pub(super) fn open(directory: &Path) -> io::Result<Names> {
         let path = directory.join("names.json");
         let named = match std::fs::read(&path) {
             Ok(text) => serde_json::from_slice(&text).map_err(|error| {
@@ -56,12 +56,12 @@ impl Names {
         })
     }
 
-    pub fn get(&self, reference: &Reference) -> Option<Named> {
+    pub(super) fn get(&self, reference: &Reference) -> Option<Named> {
         self.named.lock().get(&reference.to_string()).cloned()
     }
 
     /// Returns all names, in order.
-    pub fn all(&self) -> Vec<(String, Named)> {
+    pub(super) fn all(&self) -> Vec<(String, Named)> {
         self.named
             .lock()
             .iter()
@@ -69,7 +69,7 @@ impl Names {
             .collect()
     }
 
-    pub fn digests(&self) -> BTreeSet<Digest> {
+    pub(super) fn digests(&self) -> BTreeSet<Digest> {
         self.named
             .lock()
             .values()
@@ -78,12 +78,12 @@ impl Names {
     }
 
     /// Returns the content of the file with the names.
-    pub fn to_json(&self) -> io::Result<Vec<u8>> {
+    pub(super) fn to_json(&self) -> io::Result<Vec<u8>> {
         serde_json::to_vec_pretty(&*self.named.lock()).map_err(io::Error::other)
     }
 
     /// Returns the defaults of a component from any of its names. `name` is preferred.
-    pub fn defaults(&self, name: &str, digest: Digest) -> Option<ImageDefaults> {
+    pub(super) fn defaults(&self, name: &str, digest: Digest) -> Option<ImageDefaults> {
         let named = self.named.lock();
         let own = named.get(name).filter(|named| named.digest == digest);
         own.or_else(|| named.values().find(|named| named.digest == digest))
@@ -91,7 +91,7 @@ impl Names {
     }
 
     /// Gives a component a name. If another component has the name, the name moves to this one.
-    pub fn set(&self, reference: &Reference, new: Named) -> io::Result<()> {
+    pub(super) fn set(&self, reference: &Reference, new: Named) -> io::Result<()> {
         self.change(|named| {
             if named.len() >= NAMES_MAX && !named.contains_key(&reference.to_string()) {
                 return Err(io::Error::other(format!(
@@ -104,7 +104,7 @@ impl Names {
     }
 
     /// Removes a name. Returns `None` if it does not exist.
-    pub fn remove(&self, reference: &Reference) -> io::Result<Option<Named>> {
+    pub(super) fn remove(&self, reference: &Reference) -> io::Result<Option<Named>> {
         self.change(|named| Ok(named.remove(&reference.to_string())))
     }
 

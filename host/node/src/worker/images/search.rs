@@ -37,7 +37,7 @@ pub(super) struct Missing {
 }
 
 impl Missing {
-    pub fn into_error(self, digest: Digest) -> ImageError {
+    pub(super) fn into_error(self, digest: Digest) -> ImageError {
         let last = self.last;
         ImageError::NotFound { digest, last }
     }

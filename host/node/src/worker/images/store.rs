@@ -37,7 +37,7 @@ impl From<ReceiveError> for io::Error {
     }
 }
 
-pub struct Store {
+pub(super) struct Store {
     components: PathBuf,
     unfinished: PathBuf,
     next_unfinished: AtomicU64,
@@ -48,7 +48,7 @@ pub struct Store {
 }
 
 impl Store {
-    pub fn open(directory: &Path) -> io::Result<Store> {
+    pub(super) fn open(directory: &Path) -> io::Result<Store> {
         let (components, unfinished) = (directory.join("sha256"), directory.join("unfinished"));
         std::fs::create_dir_all(&components)?;
         match std::fs::remove_dir_all(&unfinished) {
@@ -67,7 +67,7 @@ impl Store {
     }
 
     /// Returns how long a component has not been used, as far as this process knows.
-    pub fn untouched(&self, digest: Digest) -> Duration {
+    pub(super) fn untouched(&self, digest: Digest) -> Duration {
         self.touched
             .lock()
             .get(&digest)
@@ -82,7 +82,7 @@ impl Store {
 
     /// Returns the file of the component if it exists and has the right digest. A damaged file is
     /// removed.
-    pub async fn verified(&self, digest: Digest) -> io::Result<Option<PathBuf>> {
+    pub(super) async fn verified(&self, digest: Digest) -> io::Result<Option<PathBuf>> {
         let path = self.path(digest);
         self.touched.lock().insert(digest, Instant::now());
 
@@ -110,7 +110,7 @@ impl Store {
     }
 
     /// Stores a component. The caller vouches for its digest.
-    pub async fn write(&self, digest: Digest, component: &[u8]) -> io::Result<PathBuf> {
+    pub(super) async fn write(&self, digest: Digest, component: &[u8]) -> io::Result<PathBuf> {
         let unfinished = self.new_unfinished();
         let storing = async {
             let mut file = fs::File::create(&unfinished.0).await?;
@@ -126,7 +126,7 @@ impl Store {
     }
 
     /// Stores `size_bytes` bytes of `source`. Fails if they have another digest.
-    pub async fn receive(
+    pub(super) async fn receive(
         &self,
         digest: Digest,
         size_bytes: u64,
@@ -185,14 +185,14 @@ impl Store {
         Ok(path)
     }
 
-    pub async fn remove(&self, digest: Digest) {
+    pub(super) async fn remove(&self, digest: Digest) {
         self.verified.lock().remove(&digest);
         self.touched.lock().remove(&digest);
         let _ = fs::remove_file(self.path(digest)).await;
     }
 
     /// Returns the digests and sizes of all components.
-    pub async fn list(&self) -> io::Result<Vec<(Digest, u64)>> {
+    pub(super) async fn list(&self) -> io::Result<Vec<(Digest, u64)>> {
         let mut found = Vec::new();
         let mut entries = fs::read_dir(&self.components).await?;
         while let Some(entry) = entries.next_entry().await? {
@@ -207,7 +207,7 @@ impl Store {
 }
 
 /// A large component can need a second, so other work of the node runs in between.
-pub async fn digest_in_steps(component: &[u8]) -> Digest {
+pub(super) async fn digest_in_steps(component: &[u8]) -> Digest {
     let mut hasher = Hasher::default();
     for chunk in component.chunks(CHUNK_BYTES) {
         hasher.update(chunk);

@@ -12,7 +12,7 @@ const LINE_OVERHEAD_BYTES: usize = 64;
 
 /// The buffered output of a task.
 #[derive(Default)]
-pub struct Buffer {
+pub(super) struct Buffer {
     stdout: Vec<u8>,
     stderr: Vec<u8>,
     lines: Vec<LogRecord>,
@@ -22,7 +22,7 @@ pub struct Buffer {
 
 impl Buffer {
     /// Adds output. Returns true if there was nothing to write before, and now there is.
-    pub fn push(&mut self, stream: LogStream, at_ms: u64, mut bytes: &[u8]) -> bool {
+    pub(super) fn push(&mut self, stream: LogStream, at_ms: u64, mut bytes: &[u8]) -> bool {
         let was_empty = self.is_empty();
         while let Some(end) = bytes.iter().position(|byte| *byte == b'\n') {
             self.extend(stream, at_ms, &bytes[..end]);
@@ -35,7 +35,7 @@ impl Buffer {
 
     /// Ends the last line of each stream, because the task has ended. The result is that of
     /// [`Buffer::push`].
-    pub fn end_lines(&mut self, at_ms: u64) -> bool {
+    pub(super) fn end_lines(&mut self, at_ms: u64) -> bool {
         let was_empty = self.is_empty();
         for stream in [LogStream::Stdout, LogStream::Stderr] {
             if !self.partial(stream).is_empty() {
@@ -46,7 +46,7 @@ impl Buffer {
     }
 
     /// Adds a line that is not from the task itself. The result is that of [`Buffer::push`].
-    pub fn line(&mut self, stream: LogStream, at_ms: u64, text: String) -> bool {
+    pub(super) fn line(&mut self, stream: LogStream, at_ms: u64, text: String) -> bool {
         let was_empty = self.is_empty();
         self.keep(LogRecord {
             at_ms,
@@ -57,12 +57,12 @@ impl Buffer {
     }
 
     /// Removes and returns all lines, and the number of lines that were dropped after them.
-    pub fn drain(&mut self) -> (Vec<LogRecord>, u64) {
+    pub(super) fn drain(&mut self) -> (Vec<LogRecord>, u64) {
         self.bytes = 0;
         (mem::take(&mut self.lines), mem::take(&mut self.dropped))
     }
 
-    pub fn has_full_batch(&self) -> bool {
+    pub(super) fn has_full_batch(&self) -> bool {
         self.bytes >= LOG_BATCH_BYTES
     }
 

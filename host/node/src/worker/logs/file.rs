@@ -5,15 +5,15 @@ use minicloud_core::id::TaskId;
 
 use super::LogRecord;
 
-pub fn current(directory: &Path, task: TaskId) -> PathBuf {
+pub(super) fn current(directory: &Path, task: TaskId) -> PathBuf {
     directory.join(format!("{task}.log"))
 }
 
-pub fn rotated(directory: &Path, task: TaskId) -> PathBuf {
+pub(super) fn rotated(directory: &Path, task: TaskId) -> PathBuf {
     directory.join(format!("{task}.log.1"))
 }
 
-pub fn encode(lines: &[LogRecord]) -> Vec<u8> {
+pub(super) fn encode(lines: &[LogRecord]) -> Vec<u8> {
     let mut bytes = Vec::new();
     for line in lines {
         serde_json::to_writer(&mut bytes, line).expect("a record is plain data");
@@ -23,6 +23,6 @@ pub fn encode(lines: &[LogRecord]) -> Vec<u8> {
 }
 
 /// Returns `None` for a damaged line. A crash can truncate the last line of a file.
-pub fn decode(line: &[u8]) -> Option<LogRecord> {
+pub(super) fn decode(line: &[u8]) -> Option<LogRecord> {
     serde_json::from_slice(line).ok()
 }

@@ -11,16 +11,16 @@ use minicloud_core::id::{ServiceId, TaskId};
 
 const EXTENSION: &str = "preview";
 
-pub fn marker(directory: &Path, task: TaskId, service: ServiceId) -> PathBuf {
+pub(super) fn marker(directory: &Path, task: TaskId, service: ServiceId) -> PathBuf {
     directory.join(format!("{task}.{service}.{EXTENSION}"))
 }
 
-pub fn is_marker(path: &Path) -> bool {
+pub(super) fn is_marker(path: &Path) -> bool {
     path.extension() == Some(OsStr::new(EXTENSION))
 }
 
 /// Returns the service of each task with a marked log.
-pub fn read(directory: &Path) -> io::Result<BTreeMap<TaskId, ServiceId>> {
+pub(super) fn read(directory: &Path) -> io::Result<BTreeMap<TaskId, ServiceId>> {
     let mut marked = BTreeMap::new();
     for entry in std::fs::read_dir(directory)? {
         marked.extend(parse(&entry?.path()));

@@ -5,11 +5,11 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 /// Twice the number of rotations since the process started, plus one during a rotation.
 #[derive(Default)]
-pub struct Rotations(AtomicU64);
+pub(super) struct Rotations(AtomicU64);
 
 impl Rotations {
     /// Runs a rotation, and counts it if it succeeds.
-    pub fn rotate<T>(&self, rotate: impl FnOnce() -> io::Result<T>) -> io::Result<T> {
+    pub(super) fn rotate<T>(&self, rotate: impl FnOnce() -> io::Result<T>) -> io::Result<T> {
         self.0.fetch_add(1, Ordering::SeqCst);
         let done = rotate();
         match done {
@@ -20,7 +20,7 @@ impl Rotations {
     }
 
     /// Returns the number of rotations, or `None` during a rotation.
-    pub fn count(&self) -> Option<u64> {
+    pub(super) fn count(&self) -> Option<u64> {
         let count = self.0.load(Ordering::SeqCst);
         count.is_multiple_of(2).then_some(count / 2)
     }

@@ -29,7 +29,7 @@ const SWEEP_AFTER_FILES: usize = 1_000;
 #[cfg(target_os = "linux")]
 const NICENESS: i32 = 5;
 
-pub struct Writer {
+pub(super) struct Writer {
     queue: Sender<Work>,
     thread: std::thread::Thread,
 }
@@ -44,7 +44,7 @@ enum Work {
 impl Writer {
     /// Starts the thread. When the writer is dropped, the thread writes the remaining lines and
     /// ends.
-    pub fn start(directory: PathBuf, has_space: fn(&File) -> bool) -> io::Result<Writer> {
+    pub(super) fn start(directory: PathBuf, has_space: fn(&File) -> bool) -> io::Result<Writer> {
         let thread = Thread::new(directory, has_space)?;
         let (queue, work) = channel();
         let started = std::thread::Builder::new()
@@ -61,25 +61,25 @@ impl Writer {
         Ok(Writer { queue, thread })
     }
 
-    pub fn wake(&self, log: &Arc<TaskLog>) {
+    pub(super) fn wake(&self, log: &Arc<TaskLog>) {
         let _ = self.queue.send(Work::Write(log.clone()));
     }
 
     /// Marks the log of a task as that of a preview, before its first line is written.
-    pub fn mark(&self, task: TaskId, service: ServiceId) {
+    pub(super) fn mark(&self, task: TaskId, service: ServiceId) {
         let _ = self.queue.send(Work::Mark(task, service));
     }
 
     /// Deletes a marked log, after the lines that wait have been written.
-    pub fn purge(&self, task: TaskId, service: ServiceId) {
+    pub(super) fn purge(&self, task: TaskId, service: ServiceId) {
         let _ = self.queue.send(Work::Purge(task, service));
     }
 
-    pub fn end_pause(&self) {
+    pub(super) fn end_pause(&self) {
         self.thread.unpark();
     }
 
-    pub async fn flush(&self) {
+    pub(super) async fn flush(&self) {
         let (flushed, done) = oneshot::channel();
         let _ = self.queue.send(Work::Flushed(flushed));
         self.end_pause();

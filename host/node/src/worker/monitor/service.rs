@@ -58,7 +58,7 @@ impl StreamService for MonitorService {
 }
 
 impl MonitorService {
-    pub fn new(reporter: Arc<Reporter>) -> MonitorService {
+    pub(crate) fn new(reporter: Arc<Reporter>) -> MonitorService {
         MonitorService {
             reporter,
             inspections: Arc::new(Semaphore::new(INSPECTIONS_MAX)),
@@ -66,7 +66,7 @@ impl MonitorService {
     }
 
     /// The way to all nodes, including this one.
-    pub fn asker(&self, peers: Peers) -> Asker {
+    pub(crate) fn asker(&self, peers: Peers) -> Asker {
         let own = self.clone();
         Asker::new(peers, move |stream| {
             crate::spawn(own.clone().serve_one(stream));

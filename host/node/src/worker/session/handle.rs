@@ -51,7 +51,7 @@ pub(super) struct Shared {
 }
 
 impl Shared {
-    pub fn refuse_as_copy(&self, original: SocketAddr) {
+    pub(super) fn refuse_as_copy(&self, original: SocketAddr) {
         self.standing.give_up();
         self.original.send_replace(Some(original));
     }

@@ -12,7 +12,7 @@ use super::outbox::Batch;
 use crate::manager::dispatcher::message::ToLeader;
 
 /// Sends heartbeats, acknowledgements and statuses. Returns when the connection is lost.
-pub async fn send_messages(
+pub(super) async fn send_messages(
     shared: &Shared,
     mut writer: impl AsyncWrite + Unpin,
     random: &dyn Random,

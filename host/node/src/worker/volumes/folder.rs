@@ -13,23 +13,23 @@ use rustix::io::Errno;
 use crate::limits::BACKUP_FOLDER_DEPTH_MAX;
 
 /// An imported entry has this name in the top folder until it is complete.
-pub const INCOMING: &str = ".minicloud-import";
+pub(super) const INCOMING: &str = ".minicloud-import";
 
 /// An entry of an open folder.
-pub struct Found<'a> {
+pub(super) struct Found<'a> {
     pub folder: &'a File,
     pub name: &'a OsStr,
     pub status: Stat,
 }
 
 impl Found<'_> {
-    pub fn kind(&self) -> FileType {
+    pub(super) fn kind(&self) -> FileType {
         FileType::from_raw_mode(self.status.st_mode)
     }
 }
 
 /// Turns a path of a user or of an archive into one from the top of a volume.
-pub fn relative(path: &Path) -> io::Result<PathBuf> {
+pub(super) fn relative(path: &Path) -> io::Result<PathBuf> {
     let mut names = PathBuf::new();
     for part in path.components() {
         match part {
@@ -47,7 +47,7 @@ pub fn relative(path: &Path) -> io::Result<PathBuf> {
 }
 
 /// Calls `visit` with the entry of a relative path. The top is the entry `.` of itself.
-pub fn find<T>(
+pub(super) fn find<T>(
     top: &File,
     path: &Path,
     visit: impl FnOnce(Found<'_>) -> io::Result<T>,
@@ -68,7 +68,7 @@ pub fn find<T>(
 }
 
 /// Calls `visit` with each entry in so many levels below a folder, and with its path from there.
-pub fn walk(
+pub(super) fn walk(
     start: &File,
     levels: usize,
     mut visit: impl FnMut(&Path, Found<'_>) -> io::Result<()>,
@@ -113,7 +113,7 @@ pub fn walk(
 }
 
 /// Returns `None` if a task has removed the file, or has replaced it with something else.
-pub fn if_exists<T>(result: rustix::io::Result<T>) -> io::Result<Option<T>> {
+pub(super) fn if_exists<T>(result: rustix::io::Result<T>) -> io::Result<Option<T>> {
     match result {
         Err(Errno::NOENT | Errno::NOTDIR | Errno::LOOP | Errno::NAMETOOLONG) => Ok(None),
         result => Ok(result.map(Some)?),
@@ -121,14 +121,14 @@ pub fn if_exists<T>(result: rustix::io::Result<T>) -> io::Result<Option<T>> {
 }
 
 /// A path for a message of one line.
-pub fn shown(path: &Path) -> String {
+pub(super) fn shown(path: &Path) -> String {
     let text = path.to_string_lossy();
     let visible = |c: char| if c.is_control() { '?' } else { c };
     text.chars().take(200).map(visible).collect()
 }
 
 /// An error that the user can correct.
-pub fn refusal(reason: impl Into<String>) -> io::Error {
+pub(super) fn refusal(reason: impl Into<String>) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidInput, reason.into())
 }
 

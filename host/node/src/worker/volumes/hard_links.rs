@@ -13,7 +13,7 @@ use crate::limits::BACKUP_LINK_BYTES_MAX;
 type Identity = (u64, Option<SystemTime>);
 
 #[derive(Default)]
-pub struct HardLinks {
+pub(super) struct HardLinks {
     first_names: HashMap<Identity, PathBuf>,
     used_bytes: usize,
 }
@@ -21,7 +21,11 @@ pub struct HardLinks {
 impl HardLinks {
     /// Returns the name under which the archive already has a file. If it has none, the caller must add
     /// the file as `name`.
-    pub fn earlier_name(&mut self, file: &Metadata, name: &Path) -> io::Result<Option<PathBuf>> {
+    pub(super) fn earlier_name(
+        &mut self,
+        file: &Metadata,
+        name: &Path,
+    ) -> io::Result<Option<PathBuf>> {
         if file.nlink() < 2 {
             return Ok(None);
         }

@@ -27,7 +27,7 @@ struct Input<'a, R> {
 }
 
 /// `folder` is a relative path in the volume. Blocks.
-pub fn import(
+pub(super) fn import(
     hold: &Hold,
     (top, limit_bytes): (&Path, Option<u64>),
     folder: &Path,

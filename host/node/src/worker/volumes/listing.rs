@@ -15,7 +15,7 @@ use crate::limits::LISTED_FILES_MAX;
 const PATH_BYTES_MAX: usize = 8 << 20;
 
 /// Lists so many levels below a folder. Otherwise the result is the entry of the path itself.
-pub fn list(top: &File, path: &Path, levels: u32) -> io::Result<Vec<VolumeFile>> {
+pub(super) fn list(top: &File, path: &Path, levels: u32) -> io::Result<Vec<VolumeFile>> {
     let own = find(top, path, |found| describe(path, &found))?;
     if levels == 0 || own.kind != "folder" {
         return Ok(vec![own]);

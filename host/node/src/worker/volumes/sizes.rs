@@ -30,7 +30,7 @@ struct State {
 
 impl VolumeSizes {
     /// Returns the last results, and starts the measurements that are due. Blocks only to list one folder.
-    pub fn of(
+    pub(crate) fn of(
         &self,
         volumes: &Arc<LocalVolumes>,
         is_wanted: impl Fn(VolumeId) -> bool,

@@ -12,9 +12,9 @@ use minicloud_node::worker::session::SessionHandle;
 
 const SHARED_VIEWS_MAX: usize = 16;
 
-pub type SharedViews = Arc<Mutex<BTreeMap<Index, Arc<NodeView>>>>;
+pub(super) type SharedViews = Arc<Mutex<BTreeMap<Index, Arc<NodeView>>>>;
 
-pub async fn run(session: SessionHandle, shared: SharedViews) {
+pub(super) async fn run(session: SessionHandle, shared: SharedViews) {
     let mut views = session.view();
     let mut before = NodeView::default().tasks;
     while views.changed().await.is_ok() {

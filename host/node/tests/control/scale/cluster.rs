@@ -35,7 +35,7 @@ const ELECTION_TIME: Duration = Duration::from_millis(500);
 const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 const WAIT_MAX: Duration = Duration::from_secs(120);
 
-pub struct LargeCluster {
+pub(super) struct LargeCluster {
     pub meter: Arc<Meter>,
     log: FakeCluster,
     streams: FakeStreams,
@@ -53,7 +53,7 @@ pub struct LargeCluster {
 }
 
 impl LargeCluster {
-    pub async fn start(nodes: usize, wire: Wire) -> LargeCluster {
+    pub(super) async fn start(nodes: usize, wire: Wire) -> LargeCluster {
         let clock = TestClock::new();
         let mut cluster = LargeCluster {
             meter: Meter::new(),
@@ -128,7 +128,7 @@ impl LargeCluster {
         tokio::spawn(Arc::clone(meter).count(leader.run(stop.clone())));
     }
 
-    pub fn add_worker(&mut self) {
+    pub(super) fn add_worker(&mut self) {
         self.add_node(Role::Worker);
     }
 
@@ -174,7 +174,7 @@ impl LargeCluster {
         peer
     }
 
-    pub fn create(&mut self, replicas: u32, change: impl FnOnce(&mut ServiceSpec)) {
+    pub(super) fn create(&mut self, replicas: u32, change: impl FnOnce(&mut ServiceSpec)) {
         let number = self.services.len();
         let mut spec = Box::new(service_spec(&format!("service-{number}"), replicas));
         spec.networks.push(NetworkAttachment {
@@ -189,7 +189,7 @@ impl LargeCluster {
     }
 
     /// Scales a random service, up and down in turn.
-    pub fn start_or_stop_a_task(&mut self) {
+    pub(super) fn start_or_stop_a_task(&mut self) {
         self.changes += 1;
         let step = if self.changes.is_multiple_of(2) {
             1
@@ -205,7 +205,7 @@ impl LargeCluster {
     }
 
     /// Returns when the leader has noticed the loss.
-    pub async fn lose_workers(&mut self, count: usize) {
+    pub(super) async fn lose_workers(&mut self, count: usize) {
         for node in Vec::from_iter(self.nodes.keys().rev().take(count).copied()) {
             self.lose(node);
         }
@@ -214,7 +214,7 @@ impl LargeCluster {
     }
 
     /// Returns when all other nodes have a session with the new leader.
-    pub async fn lose_leader(&mut self) {
+    pub(super) async fn lose_leader(&mut self) {
         let (old, new) = (self.managers[0], self.managers[1]);
         self.lose(old.node.unwrap());
         self.log.elect(None);
@@ -234,7 +234,7 @@ impl LargeCluster {
     }
 
     /// Waits until all tasks run, and all nodes know that.
-    pub async fn settle(&self) {
+    pub(super) async fn settle(&self) {
         let wanted: u32 = self.services.iter().map(|(_, replicas)| replicas).sum();
         self.until("all tasks run", |state| {
             let serving = state.tasks.values().filter(|task| state.serves(task));
@@ -262,7 +262,7 @@ impl LargeCluster {
     }
 
     /// Compares the views of all nodes with those that are built from the state.
-    pub fn check_views(&self) {
+    pub(super) fn check_views(&self) {
         let state = self.log.state();
         let (mut services, mut nodes) = (view::routes(&state).services, view::endpoints(&state));
         for (node, (session, _)) in &self.nodes {

@@ -14,7 +14,7 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::time::{Instant, sleep};
 
 #[derive(Clone, Copy, Debug, Default, Serialize)]
-pub struct Cost {
+pub(super) struct Cost {
     /// The virtual time.
     seconds: f64,
     cpu_seconds: f64,
@@ -25,7 +25,7 @@ pub struct Cost {
     pub sessions: u64,
 }
 
-pub struct Meter {
+pub(super) struct Meter {
     cost: Mutex<Cost>,
     /// The virtual time and the CPU time of other threads at the start of the measurement.
     start: Mutex<(Instant, f64)>,
@@ -33,13 +33,13 @@ pub struct Meter {
 
 /// The limits of each stream from a manager to a node.
 #[derive(Clone, Copy, Default)]
-pub struct Wire {
+pub(super) struct Wire {
     pub bytes_per_second: Option<u32>,
     pub bytes_per_session: Option<usize>,
 }
 
 impl Meter {
-    pub fn new() -> Arc<Meter> {
+    pub(super) fn new() -> Arc<Meter> {
         Arc::new(Meter {
             cost: Mutex::default(),
             start: Mutex::new((Instant::now(), cpu_of_other_threads())),
@@ -47,7 +47,7 @@ impl Meter {
     }
 
     /// Returns the cost since the last call. Only the planner runs on other threads.
-    pub fn take(&self) -> Cost {
+    pub(super) fn take(&self) -> Cost {
         let now = (Instant::now(), cpu_of_other_threads());
         let start = std::mem::replace(&mut *self.start.lock().unwrap(), now);
 
@@ -59,7 +59,7 @@ impl Meter {
     }
 
     /// Runs a part of a manager, and counts its CPU time.
-    pub async fn count(self: Arc<Self>, work: impl Future<Output = ()>) {
+    pub(super) async fn count(self: Arc<Self>, work: impl Future<Output = ()>) {
         let mut work = pin!(work);
         poll_fn(|context| {
             let before = cpu(ClockId::ThreadCPUTime);
@@ -71,7 +71,7 @@ impl Meter {
     }
 
     /// Returns a service that measures `service`.
-    pub fn around(
+    pub(super) fn around(
         self: &Arc<Self>,
         service: Arc<dyn StreamService>,
         wire: Wire,

@@ -11,7 +11,7 @@ use minicloud_core::spec::{HttpsChange, Payload};
 use minicloud_core::state::Row;
 use minicloud_core::time::Timestamp;
 
-pub fn commands() -> Vec<Command> {
+pub(super) fn commands() -> Vec<Command> {
     let set_account = CertificateChange::SetAccount {
         settings: acme().settings,
         replaces: Some(FileId(4)),
@@ -26,7 +26,7 @@ pub fn commands() -> Vec<Command> {
     ]
 }
 
-pub fn add_to(rows: &mut Vec<Row>) {
+pub(super) fn add_to(rows: &mut Vec<Row>) {
     for row in rows.iter_mut() {
         match row {
             Row::Cluster(cluster) => {

@@ -6,7 +6,7 @@ const TOKEN: &str =
     r#"(?s)//[^\n]*|/\*.*?\*/|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|`[^`]*`|[\w$]+|\S"#;
 
 /// Returns each key of the objects that have a `script`, with the first token of its value.
-pub fn keys_of_applications(text: &str) -> Vec<(&str, &str)> {
+pub(super) fn keys_of_applications(text: &str) -> Vec<(&str, &str)> {
     let token = Regex::new(TOKEN).expect("the expression is valid");
     let mut tokens = Vec::from_iter(token.find_iter(text).map(|it| it.as_str()));
     tokens.retain(|it| !it.starts_with("//") && !it.starts_with("/*"));

@@ -17,7 +17,7 @@ const DURATIONS: &[(&str, u128)] = &[
 ];
 
 /// Returns one number, the items of a list, or both ends of a range. A duration is in nanoseconds.
-pub fn evaluate(text: &str, lookup: Lookup<'_>) -> Option<Vec<u128>> {
+pub(super) fn evaluate(text: &str, lookup: Lookup<'_>) -> Option<Vec<u128>> {
     let parts: Vec<&str> = match text.strip_prefix("&[") {
         Some(list) => list.trim_end_matches([']', ',', ' ']).split(',').collect(),
         None => text.split("..=").collect(),

@@ -22,7 +22,7 @@ const TIMES: Units = &[
 ];
 
 /// `numbers` is the result of `expression::evaluate`.
-pub fn show(name: &str, kind: &str, numbers: &[u128]) -> String {
+pub(super) fn show(name: &str, kind: &str, numbers: &[u128]) -> String {
     if let [first, last] = numbers
         && kind.contains("Range")
     {

@@ -10,7 +10,7 @@ use crate::support::s3::S3;
 const BUSY_ANSWERS: u32 = 5;
 
 #[derive(Clone, Copy)]
-pub enum Fault {
+pub(super) enum Fault {
     /// An upload needs a checksum, as with Object Lock.
     Lock,
     Quota,
@@ -19,7 +19,7 @@ pub enum Fault {
     Busy,
 }
 
-pub struct Proxy {
+pub(super) struct Proxy {
     pub endpoint: String,
     server: String,
     fault: Mutex<Option<Fault>>,
@@ -27,7 +27,7 @@ pub struct Proxy {
 }
 
 impl Proxy {
-    pub fn start(s3: &S3) -> Arc<Proxy> {
+    pub(super) fn start(s3: &S3) -> Arc<Proxy> {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let proxy = Arc::new(Proxy {
             endpoint: format!("http://{}", listener.local_addr().unwrap()),
@@ -46,7 +46,7 @@ impl Proxy {
         proxy
     }
 
-    pub fn set(&self, fault: Fault) {
+    pub(super) fn set(&self, fault: Fault) {
         *self.fault.lock().unwrap() = Some(fault);
     }
 

@@ -13,7 +13,7 @@ const AFTER: [&str; 4] = ["install", "postinstall", "prepublish", "prepare"];
 const OF_MEMBERS: [&str; 4] = [BEFORE, "install", "postinstall", "prepare"];
 
 /// Returns the arguments of each command, including those of the step. `folders` are that of the step, and those above it.
-pub fn around(program: &Program, folders: &[&Path]) -> anyhow::Result<Vec<Vec<String>>> {
+pub(super) fn around(program: &Program, folders: &[&Path]) -> anyhow::Result<Vec<Vec<String>>> {
     let (tool, own) = (program.args[0].as_str(), program.args[1..].to_vec());
     let project = folders.iter().find(|it| it.join("package.json").is_file());
     let Some(project) = project.filter(|it| installs_project(&own) && allows_scripts(program, it))

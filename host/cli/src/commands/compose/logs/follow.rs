@@ -19,7 +19,7 @@ use crate::commands::compose::labels;
 const CLOCK_DIFFERENCE_MS: u64 = 5000;
 
 /// Prints the output of several services.
-pub struct Follow {
+pub(crate) struct Follow {
     lines: SelectAll<Lines<LogLine>>,
     query: LogQuery,
     /// The lines that are already printed, by task.
@@ -30,7 +30,7 @@ pub struct Follow {
 impl Follow {
     /// Prints the output since `since_ms` of services that are added later. `width` is the length
     /// of their longest task name, in characters.
-    pub fn since(since_ms: u64, format: LineFormat, width: usize) -> Follow {
+    pub(crate) fn since(since_ms: u64, format: LineFormat, width: usize) -> Follow {
         let query = LogQuery {
             follow: true,
             since_ms: Some(since_ms),
@@ -54,7 +54,7 @@ impl Follow {
     }
 
     /// Adds services of the project.
-    pub async fn add(
+    pub(crate) async fn add(
         &mut self,
         client: &Client,
         project: &str,
@@ -87,12 +87,15 @@ impl Follow {
     }
 
     /// Whether there is no output to follow.
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.lines.is_empty()
     }
 
     /// Prints lines while `work` runs, and returns its result.
-    pub async fn while_waiting<T>(&mut self, work: impl Future<Output = T>) -> anyhow::Result<T> {
+    pub(crate) async fn while_waiting<T>(
+        &mut self,
+        work: impl Future<Output = T>,
+    ) -> anyhow::Result<T> {
         let mut work = std::pin::pin!(work);
         tokio::select! {
             result = &mut work => return Ok(result),
@@ -102,7 +105,7 @@ impl Follow {
     }
 
     /// Prints lines as they arrive, until the output of all services has ended.
-    pub async fn run(&mut self) -> anyhow::Result<()> {
+    pub(crate) async fn run(&mut self) -> anyhow::Result<()> {
         while let Some(line) = self.lines.next().await {
             self.write(&line?)?;
         }
@@ -118,7 +121,7 @@ impl Follow {
     }
 
     /// Prints the rest of the output after all services have ended.
-    pub async fn drain(&mut self) -> anyhow::Result<()> {
+    pub(crate) async fn drain(&mut self) -> anyhow::Result<()> {
         const LINE_TIMEOUT: std::time::Duration = std::time::Duration::from_millis(200);
         while let Ok(Some(line)) = tokio::time::timeout(LINE_TIMEOUT, self.lines.next()).await {
             self.write(&line?)?;

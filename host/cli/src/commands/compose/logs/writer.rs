@@ -13,7 +13,7 @@ const COLOURS: [u8; 12] = [36, 33, 32, 35, 34, 31, 96, 93, 92, 95, 94, 91];
 
 /// How to format lines.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct LineFormat {
+pub(crate) struct LineFormat {
     pub timestamps: bool,
     /// Omits the names of the tasks.
     pub no_prefix: bool,

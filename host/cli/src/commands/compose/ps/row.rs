@@ -12,9 +12,9 @@ use crate::format::template::{Column, Field, Record, Row, record};
 
 /// Maximum length of an error, in characters.
 const ERROR_CHARS_MAX: usize = 60;
-pub const COLUMNS: &[&str] = &["NAME", "IMAGE", "SERVICE", "STATUS", "ERROR", "PORTS"];
+pub(super) const COLUMNS: &[&str] = &["NAME", "IMAGE", "SERVICE", "STATUS", "ERROR", "PORTS"];
 
-pub struct TaskRow {
+pub(super) struct TaskRow {
     name: String,
     service: ServiceSummary,
     /// `None` after `compose stop`.
@@ -22,7 +22,7 @@ pub struct TaskRow {
 }
 
 impl TaskRow {
-    pub fn new(service: &ServiceSummary, task: &TaskSummary) -> TaskRow {
+    pub(super) fn new(service: &ServiceSummary, task: &TaskSummary) -> TaskRow {
         TaskRow {
             name: labels::task_name(service, &task.name),
             service: service.clone(),
@@ -32,7 +32,7 @@ impl TaskRow {
 
     /// Rows for the tasks of a service after `compose stop`. The cluster no longer has these tasks,
     /// because the service has no slots.
-    pub fn stopped(service: &ServiceSummary) -> Vec<TaskRow> {
+    pub(super) fn stopped(service: &ServiceSummary) -> Vec<TaskRow> {
         let Some(count) = service.labels.get(labels::STOPPED) else {
             return Vec::new();
         };
@@ -52,7 +52,7 @@ impl TaskRow {
         names.into_iter().map(row).collect()
     }
 
-    pub fn cells(&self) -> Vec<String> {
+    pub(super) fn cells(&self) -> Vec<String> {
         vec![
             self.name.clone(),
             self.image().to_owned(),

@@ -7,7 +7,7 @@ use minicloud_compose::Project;
 use minicloud_core::task::TaskState;
 
 /// Whether tasks of the service have ended and will not be restarted.
-pub async fn has_ended(client: &Client, service: &str) -> anyhow::Result<bool> {
+pub(super) async fn has_ended(client: &Client, service: &str) -> anyhow::Result<bool> {
     let Some(progress) = current_progress(client, service).await? else {
         return Ok(false);
     };
@@ -39,7 +39,10 @@ pub async fn has_ended(client: &Client, service: &str) -> anyhow::Result<bool> {
 }
 
 /// Waits until no task of the project runs, and none will be started.
-pub async fn wait_until_all_have_ended(client: &Client, project: &Project) -> anyhow::Result<()> {
+pub(super) async fn wait_until_all_have_ended(
+    client: &Client,
+    project: &Project,
+) -> anyhow::Result<()> {
     const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
     loop {

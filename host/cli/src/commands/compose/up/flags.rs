@@ -13,7 +13,7 @@ use crate::project::load::ProjectArgs;
   minicloud compose up --watch
   minicloud compose up -d --build --scale worker=10
   minicloud compose up -f compose.yml -f production.yml -p shop web")]
-pub struct Up {
+pub(crate) struct Up {
     /// Detached mode: run the services in the background
     #[arg(short, long)]
     pub detach: bool,

@@ -30,7 +30,7 @@ const WATCH_POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// A file that changes during so many updates in a row is probably written by the build.
 const WATCH_RESTLESS_UPDATES: u32 = 3;
 
-pub struct Watched {
+pub(super) struct Watched {
     rules: Vec<(Rule, Listing)>,
     /// `None` if the kernel has no room for a watcher.
     watcher: Option<RecommendedWatcher>,
@@ -51,7 +51,7 @@ struct Version {
 }
 
 impl Watched {
-    pub fn new(rules: Vec<Rule>) -> anyhow::Result<Watched> {
+    pub(super) fn new(rules: Vec<Rule>) -> anyhow::Result<Watched> {
         let event = Arc::new(Notify::new());
         let wake = event.clone();
         let watcher = notify::recommended_watcher(move |event: notify::Result<Event>| {
@@ -79,7 +79,7 @@ impl Watched {
     }
 
     /// Waits for a change, and adds what it calls for.
-    pub async fn wait_for(&mut self, changes: &mut Changes) {
+    pub(super) async fn wait_for(&mut self, changes: &mut Changes) {
         let during_update = self.look(changes);
         self.warn_of_loop(during_update);
         if !self.restless.is_empty() {

@@ -24,16 +24,16 @@ const ALWAYS_IGNORED: &[&str] = &[
 ];
 
 /// What to do with each service, by its key.
-pub type Changes = BTreeMap<String, Action>;
+pub(super) type Changes = BTreeMap<String, Action>;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Action {
+pub(super) struct Action {
     pub rebuild: bool,
     /// Replaces the tasks even if the image is the same.
     pub restart: bool,
 }
 
-pub struct Rule {
+pub(super) struct Rule {
     pub service: String,
     pub action: Action,
     pub path: PathBuf,
@@ -43,7 +43,7 @@ pub struct Rule {
     output: Option<PathBuf>,
 }
 
-pub fn of(loaded: &Loaded, project: &Project) -> anyhow::Result<Vec<Rule>> {
+pub(super) fn of(loaded: &Loaded, project: &Project) -> anyhow::Result<Vec<Rule>> {
     let mut rules = Vec::new();
     for service in &project.services {
         let written = &loaded.compose.services[&service.key].value.develop.watch;
@@ -121,7 +121,7 @@ impl Rule {
     }
 
     /// Whether a folder below the path of the rule can have files that count.
-    pub fn enters(&self, folder: &Path) -> bool {
+    pub(super) fn enters(&self, folder: &Path) -> bool {
         let is_virtual_environment = || folder.join("pyvenv.cfg").is_file();
         !self.ignore.matched(folder, true).is_ignore()
             && !is_virtual_environment()
@@ -129,7 +129,7 @@ impl Rule {
     }
 
     /// Whether a file in such a folder counts.
-    pub fn covers(&self, file: &Path) -> bool {
+    pub(super) fn covers(&self, file: &Path) -> bool {
         let is_included =
             |include: &Gitignore| include.matched_path_or_any_parents(file, false).is_ignore();
         !self.ignore.matched(file, false).is_ignore()

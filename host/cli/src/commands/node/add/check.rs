@@ -10,7 +10,7 @@ use minicloud_core::state::{NodeStatus, Role};
 const READY_TIMEOUT: Duration = Duration::from_secs(20);
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-pub fn works(node: &NodeSummary) -> bool {
+pub(super) fn works(node: &NodeSummary) -> bool {
     let answers = matches!(
         node.manager_status,
         Some(ManagerStatus::Leader | ManagerStatus::Reachable)
@@ -20,7 +20,11 @@ pub fn works(node: &NodeSummary) -> bool {
 
 /// Looks for the entries that a server had before it was installed again. That of a manager counts for the quorum,
 /// so it must go first.
-pub fn predecessors(nodes: &[NodeSummary], hostname: &str, ips: &[IpAddr]) -> anyhow::Result<()> {
+pub(super) fn predecessors(
+    nodes: &[NodeSummary],
+    hostname: &str,
+    ips: &[IpAddr],
+) -> anyhow::Result<()> {
     for old in nodes.iter().filter(|node| !works(node)) {
         if !old.hostname.eq_ignore_ascii_case(hostname) && !ips.contains(&old.address.ip()) {
             continue;
@@ -41,7 +45,7 @@ pub fn predecessors(nodes: &[NodeSummary], hostname: &str, ips: &[IpAddr]) -> an
 }
 
 /// Fails unless the node is ready, and exchanges packets with all managers that work.
-pub async fn node_works(client: &Client, new: &Info) -> anyhow::Result<()> {
+pub(super) async fn node_works(client: &Client, new: &Info) -> anyhow::Result<()> {
     let deadline = Instant::now() + READY_TIMEOUT;
     let (nodes, is_ready) = loop {
         let nodes = client.nodes().await?;

@@ -15,7 +15,7 @@ const FIELDS: [(&str, u32, u32); 6] = [
 ];
 
 /// Says what is wrong with an expression that the parser has refused, and what to write instead.
-pub fn explain(parser: &CronParser, expression: &str) -> String {
+pub(super) fn explain(parser: &CronParser, expression: &str) -> String {
     let texts = Vec::from_iter(expression.split_whitespace());
     if !matches!(texts.len(), 5 | 6) {
         return FORMAT.to_owned();

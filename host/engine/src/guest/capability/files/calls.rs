@@ -18,7 +18,7 @@ use super::writer::{FileWriter, Target};
 use super::{Fd, FilesView, file_of, modes, requests};
 use crate::limits::FILE_READ_BYTES;
 
-pub fn read_stream(files: &FilesView<'_>, fd: &Fd, offset: u64) -> FsResult<DynInputStream> {
+pub(super) fn read_stream(files: &FilesView<'_>, fd: &Fd, offset: u64) -> FsResult<DynInputStream> {
     if let Some(device) = files.device(fd) {
         return Ok(Box::new(device));
     }
@@ -34,7 +34,7 @@ pub fn read_stream(files: &FilesView<'_>, fd: &Fd, offset: u64) -> FsResult<DynI
 }
 
 /// Without an offset, the stream appends.
-pub fn write_stream(
+pub(super) fn write_stream(
     files: &mut FilesView<'_>,
     fd: Fd,
     offset: Option<u64>,
@@ -67,7 +67,12 @@ pub fn write_stream(
 }
 
 /// Also returns whether the end of the file is reached.
-pub fn read(files: &FilesView<'_>, fd: &Fd, len: u64, offset: u64) -> Started<(Vec<u8>, bool)> {
+pub(super) fn read(
+    files: &FilesView<'_>,
+    fd: &Fd,
+    len: u64,
+    offset: u64,
+) -> Started<(Vec<u8>, bool)> {
     let Some(node) = files.node(fd) else {
         return start(files, fd, async move |wasi, fd| {
             wasi.read(fd, len, offset).await
@@ -84,7 +89,7 @@ pub fn read(files: &FilesView<'_>, fd: &Fd, len: u64, offset: u64) -> Started<(V
     known((content.to_vec(), is_at_end))
 }
 
-pub fn advise(
+pub(super) fn advise(
     files: &FilesView<'_>,
     fd: &Fd,
     offset: u64,
@@ -102,7 +107,7 @@ pub fn advise(
     }
 }
 
-pub fn get_flags(files: &FilesView<'_>, fd: &Fd) -> Started<DescriptorFlags> {
+pub(super) fn get_flags(files: &FilesView<'_>, fd: &Fd) -> Started<DescriptorFlags> {
     match files.node(fd) {
         Some(node) if node.device().is_some() => {
             known(DescriptorFlags::READ | DescriptorFlags::WRITE)
@@ -112,14 +117,14 @@ pub fn get_flags(files: &FilesView<'_>, fd: &Fd) -> Started<DescriptorFlags> {
     }
 }
 
-pub fn get_type(files: &FilesView<'_>, fd: &Fd) -> Started<DescriptorType> {
+pub(super) fn get_type(files: &FilesView<'_>, fd: &Fd) -> Started<DescriptorType> {
     match files.node(fd) {
         Some(node) => known(node_type(&node)),
         None => start(files, fd, async |wasi, fd| wasi.get_type(fd).await),
     }
 }
 
-pub fn stat(files: &FilesView<'_>, fd: &Fd) -> Started<DescriptorStat> {
+pub(super) fn stat(files: &FilesView<'_>, fd: &Fd) -> Started<DescriptorStat> {
     match files.node(fd) {
         Some(node) => known(node_stat(files, &node)),
         None if files.modes.are_reported() => start(files, fd, async |wasi, fd| {
@@ -132,7 +137,7 @@ pub fn stat(files: &FilesView<'_>, fd: &Fd) -> Started<DescriptorStat> {
     }
 }
 
-pub fn stat_at(
+pub(super) fn stat_at(
     files: &mut FilesView<'_>,
     fd: &Fd,
     flags: PathFlags,
@@ -153,14 +158,14 @@ pub fn stat_at(
     }
 }
 
-pub fn metadata_hash(files: &FilesView<'_>, fd: &Fd) -> Started<MetadataHashValue> {
+pub(super) fn metadata_hash(files: &FilesView<'_>, fd: &Fd) -> Started<MetadataHashValue> {
     match files.node(fd) {
         Some(node) => known(node_hash(&node)),
         None => start(files, fd, async |wasi, fd| wasi.metadata_hash(fd).await),
     }
 }
 
-pub fn metadata_hash_at(
+pub(super) fn metadata_hash_at(
     files: &mut FilesView<'_>,
     fd: &Fd,
     flags: PathFlags,
@@ -178,7 +183,7 @@ pub fn metadata_hash_at(
     }
 }
 
-pub fn is_same_object(files: &FilesView<'_>, one: &Fd, other: &Fd) -> Started<bool> {
+pub(super) fn is_same_object(files: &FilesView<'_>, one: &Fd, other: &Fd) -> Started<bool> {
     if let Some(is_same) = files.compare(one, other) {
         return known(is_same);
     }
@@ -190,7 +195,7 @@ pub fn is_same_object(files: &FilesView<'_>, one: &Fd, other: &Fd) -> Started<bo
     })
 }
 
-pub fn readlink_at(files: &FilesView<'_>, fd: &Fd, path: String) -> Started<String> {
+pub(super) fn readlink_at(files: &FilesView<'_>, fd: &Fd, path: String) -> Started<String> {
     files.check_read_link(fd, &path)?;
     start(files, fd, async move |wasi, fd| {
         wasi.readlink_at(fd, path).await

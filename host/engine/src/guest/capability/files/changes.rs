@@ -24,9 +24,9 @@ use crate::cpu::scheduler::while_syncing;
 use crate::limits::{FILE_WRITE_BYTES, LINK_TARGET_PARTS_MAX};
 
 /// The new times of the last access and of the last modification.
-pub type Times = (NewTimestamp, NewTimestamp);
+pub(super) type Times = (NewTimestamp, NewTimestamp);
 
-pub fn write(files: &FilesView<'_>, fd: &Fd, buffer: Vec<u8>, offset: u64) -> Started<u64> {
+pub(super) fn write(files: &FilesView<'_>, fd: &Fd, buffer: Vec<u8>, offset: u64) -> Started<u64> {
     if files.device(fd).is_some() {
         return known(buffer.len() as u64);
     }
@@ -50,7 +50,7 @@ pub fn write(files: &FilesView<'_>, fd: &Fd, buffer: Vec<u8>, offset: u64) -> St
     })
 }
 
-pub fn set_size(files: &FilesView<'_>, fd: &Fd, size: u64) -> Started<()> {
+pub(super) fn set_size(files: &FilesView<'_>, fd: &Fd, size: u64) -> Started<()> {
     let space = files.space(fd)?;
     start(files, fd, async move |wasi, fd| {
         let change = space.take(Growth::Length(size))?;
@@ -60,11 +60,11 @@ pub fn set_size(files: &FilesView<'_>, fd: &Fd, size: u64) -> Started<()> {
     })
 }
 
-pub fn sync(files: &FilesView<'_>, fd: &Fd) -> Started<()> {
+pub(super) fn sync(files: &FilesView<'_>, fd: &Fd) -> Started<()> {
     sync_all_copies(files, fd, async |wasi, fd| wasi.sync(fd).await)
 }
 
-pub fn sync_data(files: &FilesView<'_>, fd: &Fd) -> Started<()> {
+pub(super) fn sync_data(files: &FilesView<'_>, fd: &Fd) -> Started<()> {
     sync_all_copies(files, fd, async |wasi, fd| wasi.sync_data(fd).await)
 }
 
@@ -100,7 +100,7 @@ fn sync_all_copies(
     Ok(both.boxed())
 }
 
-pub fn set_times(files: &mut FilesView<'_>, fd: &Fd, times: Times) -> Started<()> {
+pub(super) fn set_times(files: &mut FilesView<'_>, fd: &Fd, times: Times) -> Started<()> {
     if let Some(started) = modes::begin(files, fd, None, times) {
         return started;
     }
@@ -114,7 +114,7 @@ pub fn set_times(files: &mut FilesView<'_>, fd: &Fd, times: Times) -> Started<()
     })
 }
 
-pub fn set_times_at(
+pub(super) fn set_times_at(
     files: &mut FilesView<'_>,
     fd: &Fd,
     flags: PathFlags,
@@ -141,7 +141,7 @@ pub fn set_times_at(
     }
 }
 
-pub fn create_directory_at(files: &mut FilesView<'_>, fd: &Fd, path: String) -> Started<()> {
+pub(super) fn create_directory_at(files: &mut FilesView<'_>, fd: &Fd, path: String) -> Started<()> {
     let mode = files.modes.take_next(modes::NEW_FOLDER);
     files.check_create_directory(fd, &path)?;
     let (locks, tag) = (files.locks.clone(), files.mount_tags.get(fd));
@@ -191,7 +191,12 @@ pub fn create_directory_at(files: &mut FilesView<'_>, fd: &Fd, path: String) -> 
 }
 
 /// Creates a link at `path` that points to `target`.
-pub fn symlink_at(files: &FilesView<'_>, fd: &Fd, target: String, path: String) -> Started<()> {
+pub(super) fn symlink_at(
+    files: &FilesView<'_>,
+    fd: &Fd,
+    target: String,
+    path: String,
+) -> Started<()> {
     files.check_write(fd)?;
     if target.matches('/').count() >= LINK_TARGET_PARTS_MAX {
         return Err(ErrorCode::NameTooLong.into());
@@ -205,7 +210,7 @@ pub fn symlink_at(files: &FilesView<'_>, fd: &Fd, target: String, path: String) 
     )
 }
 
-pub fn link_at(
+pub(super) fn link_at(
     files: &FilesView<'_>,
     fd: &Fd,
     flags: PathFlags,
@@ -227,7 +232,13 @@ pub fn link_at(
     )
 }
 
-pub fn rename_at(files: &FilesView<'_>, fd: &Fd, old: String, to: &Fd, new: String) -> Started<()> {
+pub(super) fn rename_at(
+    files: &FilesView<'_>,
+    fd: &Fd,
+    old: String,
+    to: &Fd,
+    new: String,
+) -> Started<()> {
     files.check_move(fd, to)?;
     let (space, to) = (files.space(to)?, files.descriptor(to)?);
     let from = file_of(&files.descriptor(fd)?).clone();
@@ -244,7 +255,7 @@ pub fn rename_at(files: &FilesView<'_>, fd: &Fd, old: String, to: &Fd, new: Stri
     })
 }
 
-pub fn remove_directory_at(files: &FilesView<'_>, fd: &Fd, path: String) -> Started<()> {
+pub(super) fn remove_directory_at(files: &FilesView<'_>, fd: &Fd, path: String) -> Started<()> {
     files.check_remove(fd, &path)?;
     let (locks, tag) = (files.locks.clone(), files.mount_tags.get(fd));
 
@@ -260,7 +271,7 @@ pub fn remove_directory_at(files: &FilesView<'_>, fd: &Fd, path: String) -> Star
     )
 }
 
-pub fn unlink_file_at(files: &FilesView<'_>, fd: &Fd, path: String) -> Started<()> {
+pub(super) fn unlink_file_at(files: &FilesView<'_>, fd: &Fd, path: String) -> Started<()> {
     files.check_remove(fd, &path)?;
     change_entry(
         files,

@@ -16,7 +16,7 @@ use crate::limits::{DESCRIPTORS_PER_TASK_MAX, DESCRIPTORS_PER_TASK_RESERVED};
 use crate::spec::LogSink;
 
 /// The descriptors of all tasks of an engine.
-pub struct DescriptorPool {
+pub(crate) struct DescriptorPool {
     size: usize,
     used: AtomicUsize,
 }
@@ -43,12 +43,16 @@ pub struct OpenFiles {
 }
 
 impl DescriptorPool {
-    pub fn new(size: usize) -> Arc<DescriptorPool> {
+    pub(crate) fn new(size: usize) -> Arc<DescriptorPool> {
         let used = AtomicUsize::new(0);
         Arc::new(DescriptorPool { size, used })
     }
 
-    pub fn share(self: &Arc<Self>, log: LogSink, refusals: Refusals) -> Arc<DescriptorShare> {
+    pub(crate) fn share(
+        self: &Arc<Self>,
+        log: LogSink,
+        refusals: Refusals,
+    ) -> Arc<DescriptorShare> {
         Arc::new(DescriptorShare {
             pool: self.clone(),
             used: Mutex::new(0),

@@ -11,7 +11,7 @@ pub enum Device {
     Random,
 }
 
-pub const DEVICES: [(&str, Device); 4] = [
+pub(super) const DEVICES: [(&str, Device); 4] = [
     ("/dev/null", Device::Null),
     ("/dev/random", Device::Random),
     ("/dev/urandom", Device::Random),

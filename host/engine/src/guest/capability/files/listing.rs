@@ -20,7 +20,7 @@ use crate::limits::LISTING_BATCH_ENTRIES;
 type Batch = VecDeque<io::Result<DirectoryEntry>>;
 
 /// The entries of a folder that the guest has not read yet.
-pub struct Listing {
+pub(super) struct Listing {
     entries: Batch,
     /// Reads the next batch on a thread that may block. `None` after the last batch.
     next: Option<Call<io::Result<Read>>>,
@@ -36,7 +36,11 @@ struct Reader {
 }
 
 impl Listing {
-    pub fn of_folder(folder: Arc<File>, permit: Permit, threads: Arc<FileThreads>) -> Listing {
+    pub(super) fn of_folder(
+        folder: Arc<File>,
+        permit: Permit,
+        threads: Arc<FileThreads>,
+    ) -> Listing {
         let next = threads.clone().run(move || {
             // A listing needs a descriptor of its own, because the descriptor contains its position.
             let flags = OFlags::RDONLY | OFlags::DIRECTORY | OFlags::CLOEXEC;
@@ -56,7 +60,7 @@ impl Listing {
     }
 
     /// Lists entries that are already known. The flag of an entry says whether it is a folder.
-    pub fn of_names(names: impl IntoIterator<Item = (String, bool)>) -> Listing {
+    pub(super) fn of_names(names: impl IntoIterator<Item = (String, bool)>) -> Listing {
         let mut entries = Batch::new();
         for (name, is_folder) in names {
             let kind = if is_folder {
@@ -73,7 +77,10 @@ impl Listing {
     }
 
     /// Returns the next entry, or `None` after the last one.
-    pub fn poll_next(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<Option<DirectoryEntry>>> {
+    pub(super) fn poll_next(
+        &mut self,
+        cx: &mut Context<'_>,
+    ) -> Poll<io::Result<Option<DirectoryEntry>>> {
         if self.entries.is_empty()
             && let Some(next) = &mut self.next
         {

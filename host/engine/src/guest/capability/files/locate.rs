@@ -10,7 +10,7 @@ use super::{Fd, FilesView};
 
 /// The descriptors that an instance got at its start. They stay empty unless the task has programs.
 #[derive(Default)]
-pub struct Preopens {
+pub(super) struct Preopens {
     /// Each with the names in its path.
     folders: Vec<(u32, Vec<String>)>,
     /// The root of the single files, of which the guest has no handle.
@@ -18,7 +18,7 @@ pub struct Preopens {
 }
 
 impl Preopens {
-    pub fn forget(&mut self, fd: &Fd) {
+    pub(super) fn forget(&mut self, fd: &Fd) {
         self.folders.retain(|(index, _)| *index != fd.rep());
     }
 }

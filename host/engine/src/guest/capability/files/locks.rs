@@ -4,7 +4,7 @@
 //! it removes that folder, the database would be locked for good. Such a folder is therefore removed when
 //! its instance has ended, and in a volume before the first of its tasks starts. A folder of the host can have live locks of
 //! other programs, so it is not searched. There, the folder also stands for the lock of Linux: see `linux`.
-pub mod linux;
+pub(super) mod linux;
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -33,7 +33,7 @@ const HEADER: &[u8] = b"SQLite format 3\0";
 
 /// The mounted folders of all tasks. Tasks that share a volume search it only once, before any of them has a lock.
 #[derive(Default)]
-pub struct VolumesInUse(Mutex<BTreeMap<PathBuf, Weak<Shared>>>);
+pub(crate) struct VolumesInUse(Mutex<BTreeMap<PathBuf, Weak<Shared>>>);
 
 /// What the tasks that mount one folder know together.
 #[derive(Default)]
@@ -57,7 +57,7 @@ pub struct TaskLocks {
 }
 
 /// The index of a mount, and a path as the guest has given it.
-pub type LockName = (Option<usize>, String);
+pub(super) type LockName = (Option<usize>, String);
 
 struct Lock {
     instance: u64,
@@ -77,7 +77,7 @@ pub struct InstanceLocks {
 }
 
 impl VolumesInUse {
-    pub fn join(&self, mounts: &[HostMount]) -> Folders {
+    pub(crate) fn join(&self, mounts: &[HostMount]) -> Folders {
         let (mut all, mut own) = (self.0.lock(), Vec::new());
         for mount in mounts {
             all.retain(|_, shared| shared.strong_count() > 0);
@@ -227,7 +227,7 @@ impl Lock {
     }
 }
 
-pub fn is_lock_name(path: &str) -> bool {
+pub(super) fn is_lock_name(path: &str) -> bool {
     path.ends_with(SUFFIX)
 }
 

@@ -35,8 +35,8 @@ const CHANGE: u64 = MASK + 2;
 /// With the sticky bit.
 const ALL_BITS: u32 = 0o1777;
 const SET_GROUP_ID: u32 = 0o2000;
-pub const NEW_FILE: u32 = 0o666;
-pub const NEW_FOLDER: u32 = 0o777;
+pub(super) const NEW_FILE: u32 = 0o666;
+pub(super) const NEW_FOLDER: u32 = 0o777;
 
 /// The mask of this process. The system call would change it for other threads.
 static OWN_MASK: LazyLock<Option<u32>> = LazyLock::new(|| {
@@ -67,7 +67,7 @@ impl Modes {
 }
 
 /// Returns `None` for ordinary times. Without a path, the request concerns the descriptor itself.
-pub fn begin(
+pub(super) fn begin(
     files: &mut FilesView<'_>,
     fd: &Fd,
     path: Option<(PathFlags, &str)>,
@@ -151,7 +151,7 @@ fn set_and_record(space: &Space, file: &File, mode: u32) -> io::Result<()> {
 
 /// The node must still be able to copy and remove the file, so its user keeps access. A folder keeps its setgid, as with
 /// the command `chmod`.
-pub fn set(file: &File, mode: u32) -> io::Result<()> {
+pub(super) fn set(file: &File, mode: u32) -> io::Result<()> {
     let old = file.metadata()?;
     let kept = match old.is_dir() {
         true => 0o700 | old.mode() & SET_GROUP_ID,
@@ -160,7 +160,7 @@ pub fn set(file: &File, mode: u32) -> io::Result<()> {
     file.set_permissions(Permissions::from_mode(mode | kept))
 }
 
-pub async fn open(
+pub(super) async fn open(
     wasi: &mut WasiFilesystemCtxView<'_>,
     folder: Fd,
     flags: PathFlags,
@@ -171,7 +171,7 @@ pub async fn open(
     Ok(wasi.table.delete(opened)?)
 }
 
-pub fn report_of_node(stat: &mut DescriptorStat, node: &Node) {
+pub(super) fn report_of_node(stat: &mut DescriptorStat, node: &Node) {
     let mode = match node.device() {
         Some(_) => 0o666,
         None if node.is_folder() => 0o555,
@@ -182,7 +182,7 @@ pub fn report_of_node(stat: &mut DescriptorStat, node: &Node) {
     report(stat, mode);
 }
 
-pub fn report_of_file(stat: &mut DescriptorStat, file: &File) -> io::Result<()> {
+pub(super) fn report_of_file(stat: &mut DescriptorStat, file: &File) -> io::Result<()> {
     report(stat, file.metadata()?.mode());
     Ok(())
 }
@@ -191,7 +191,7 @@ pub fn report_of_file(stat: &mut DescriptorStat, file: &File) -> io::Result<()> 
 ///
 /// A guest could replace a folder of the path with a link meanwhile. The answer therefore counts only if it has the
 /// time of change that wasmtime-wasi has found. Otherwise, the file is opened within its mount.
-pub async fn stat_at(
+pub(super) async fn stat_at(
     wasi: &mut WasiFilesystemCtxView<'_>,
     folder: Fd,
     flags: PathFlags,

@@ -14,7 +14,7 @@ use super::wasi::{Started, known, start};
 use super::{Fd, FilesView, file_of, modes};
 
 /// A file or folder that is open, but for which the guest has no handle yet.
-pub enum Opened {
+pub(super) enum Opened {
     Tree(Entry, OpenRequest),
     Volume {
         descriptor: Descriptor,
@@ -23,7 +23,7 @@ pub enum Opened {
     },
 }
 
-pub fn begin(
+pub(super) fn begin(
     files: &mut FilesView<'_>,
     fd: &Fd,
     flags: PathFlags,
@@ -108,7 +108,7 @@ pub fn begin(
 }
 
 /// Gives the guest its handle.
-pub fn finish(files: &mut FilesView<'_>, opened: Opened) -> FsResult<Fd> {
+pub(super) fn finish(files: &mut FilesView<'_>, opened: Opened) -> FsResult<Fd> {
     match opened {
         Opened::Tree(entry, request) => Ok(files.push(entry, request)?),
         Opened::Volume {

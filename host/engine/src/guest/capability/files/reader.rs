@@ -14,7 +14,7 @@ use crate::limits::FILE_READ_BYTES;
 /// So many bytes are read if a guest waits for a stream without having asked for any.
 const UNREQUESTED_BYTES: usize = 4 << 10;
 
-pub struct FileReader {
+pub(super) struct FileReader {
     file: Arc<File>,
     /// The offset of the next read of the file.
     offset: u64,
@@ -34,7 +34,7 @@ enum State {
 }
 
 impl FileReader {
-    pub fn new(
+    pub(super) fn new(
         file: Arc<File>,
         offset: u64,
         threads: Arc<FileThreads>,

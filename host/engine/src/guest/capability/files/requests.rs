@@ -24,7 +24,12 @@ const SPACE: u64 = PROBE + 3;
 const RANGE: u64 = 1 << 58;
 
 /// Returns `None` for ordinary advice.
-pub fn begin(files: &FilesView<'_>, fd: &Fd, offset: u64, argument: u64) -> Option<Started<()>> {
+pub(super) fn begin(
+    files: &FilesView<'_>,
+    fd: &Fd,
+    offset: u64,
+    argument: u64,
+) -> Option<Started<()>> {
     match offset {
         PROBE => Some(Err(ErrorCode::Already.into())),
         LOCK => Some(lock(files, fd, move |file| try_lock(file, argument))),

@@ -18,7 +18,7 @@ use crate::spec::{HostMount, RunSpec};
 /// The name of the root of a task with programs in its scratch folder.
 pub const ROOT_FOLDER: &str = "root";
 /// It exists beside the folder when that is complete. A task that wakes finds its files again.
-pub const COMPLETE: &str = "root.complete";
+pub(super) const COMPLETE: &str = "root.complete";
 /// Programs look for this file to choose the paths of their volumes.
 const CONTAINER_MARK: &str = ".dockerenv";
 const USUAL_FOLDERS: [&str; 5] = ["dev/shm", "root", "run", "tmp", "var/tmp"];

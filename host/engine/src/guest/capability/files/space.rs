@@ -38,7 +38,7 @@ fn bytes_above_reserve(file: &File, spares_disk: bool) -> Option<u64> {
 }
 
 /// The space for changes of one file or folder. Its methods can block.
-pub struct Space {
+pub(super) struct Space {
     pub file: Arc<File>,
     /// `None` if the mount has no size limit.
     pub quota: Option<Arc<Quota>>,
@@ -51,7 +51,7 @@ pub struct Space {
 
 /// A change that can need space.
 #[derive(Clone, Copy)]
-pub enum Growth {
+pub(super) enum Growth {
     /// A new file, folder or link.
     Entry,
     /// A write at an offset, or at the end of the file.
@@ -66,7 +66,7 @@ pub enum Growth {
 
 impl Space {
     /// Counts a change that is about to happen.
-    pub fn take(&self, growth: Growth) -> io::Result<Change<'_>> {
+    pub(super) fn take(&self, growth: Growth) -> io::Result<Change<'_>> {
         let need = match growth {
             Growth::Entry => Need::Entry,
             _ => Need::Nothing,
@@ -89,7 +89,7 @@ impl Space {
         grant.transpose().map_err(|_| Errno::NOSPC.into())
     }
 
-    pub fn check_disk(&self) -> io::Result<()> {
+    pub(super) fn check_disk(&self) -> io::Result<()> {
         let (now, ample_until) = (
             Instant::now(),
             self.quota.as_ref().map(|quota| &quota.ample_until),
@@ -109,7 +109,7 @@ impl Space {
     }
 
     /// Runs a write at an offset, or at the end. `write` returns how many bytes it has written.
-    pub fn write(
+    pub(super) fn write(
         &self,
         offset: Option<u64>,
         bytes: &[u8],
@@ -143,7 +143,7 @@ impl Space {
         result
     }
 
-    pub fn report(&self, fault: DiskFault) {
+    pub(super) fn report(&self, fault: DiskFault) {
         if matches!(fault, DiskFault::Full) {
             self.refusals.count(Cause::DiskFull, "");
         }

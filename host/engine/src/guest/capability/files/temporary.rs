@@ -19,7 +19,7 @@ const TMP: &str = "/tmp";
 const BLOCKS: bool = true;
 
 /// The folders that the task should get. It has no `/tmp` if that would hide something else, or if its root has one.
-pub fn mounts(spec: &RunSpec, root: Option<&Root>) -> Vec<HostMount> {
+pub(super) fn mounts(spec: &RunSpec, root: Option<&Root>) -> Vec<HostMount> {
     let Some(scratch) = &spec.scratch else {
         return Vec::new();
     };
@@ -48,7 +48,7 @@ pub fn mounts(spec: &RunSpec, root: Option<&Root>) -> Vec<HostMount> {
 }
 
 /// Blocks.
-pub fn create(folder: &Path) -> io::Result<Descriptor> {
+pub(super) fn create(folder: &Path) -> io::Result<Descriptor> {
     DirBuilder::new()
         .recursive(true)
         .mode(0o700)

@@ -212,7 +212,7 @@ impl<T> Future for Call<T> {
 }
 
 /// Blocks this thread for at most [`COPIES_BLOCKING_MAX`]. Returns the future unless it has completed.
-pub fn wait_briefly(mut waiting: Waiting) -> Option<Waiting> {
+pub(super) fn wait_briefly(mut waiting: Waiting) -> Option<Waiting> {
     struct Unpark(Thread);
 
     impl Wake for Unpark {

@@ -11,7 +11,7 @@ use super::device::Device;
 use super::host::HostFile;
 
 /// Upper half of the metadata hash of every node, whose lower half is the node's number.
-pub const METADATA_HASH_UPPER: u64 = u32::from_be_bytes(*b"file") as u64;
+pub(super) const METADATA_HASH_UPPER: u64 = u32::from_be_bytes(*b"file") as u64;
 
 /// All files of a task, except those in its volumes. Cheap to clone.
 #[derive(Clone, Default)]
@@ -106,7 +106,7 @@ impl Tree {
 }
 
 /// Splits a path into its names, outermost first. Empty names and `.` are left out.
-pub fn path_segments(path: &str) -> Vec<&str> {
+pub(crate) fn path_segments(path: &str) -> Vec<&str> {
     path.split('/')
         .filter(|segment| !matches!(*segment, "" | "."))
         .collect()

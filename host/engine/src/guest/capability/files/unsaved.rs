@@ -32,7 +32,7 @@ const CODE: [&str; 4] = ["py", "js", "mjs", "rb"];
 const ENTRIES_READ_MAX: usize = 200;
 
 /// `file` is open for writing, at `path` below `root`. Blocks.
-pub fn recognise(root: &Path, path: &str, file: &File) -> Option<Unsaved> {
+pub(super) fn recognise(root: &Path, path: &str, file: &File) -> Option<Unsaved> {
     let names = path_segments(path);
     let (name, folders) = names.split_last()?;
     if folders

@@ -15,7 +15,7 @@ use wasmtime_wasi::p2::FsResult;
 use super::{Fd, FilesView};
 
 /// A call that has started. It does not borrow the store, so other requests can run meanwhile.
-pub type Started<T> = FsResult<BoxFuture<'static, FsResult<T>>>;
+pub(super) type Started<T> = FsResult<BoxFuture<'static, FsResult<T>>>;
 
 /// A context without mounts, in which newly opened descriptors block too.
 static BLOCKING: LazyLock<WasiFilesystemCtx> = LazyLock::new(|| {
@@ -25,7 +25,7 @@ static BLOCKING: LazyLock<WasiFilesystemCtx> = LazyLock::new(|| {
 });
 
 /// Runs `work` with a copy of the descriptor, in a resource table of its own.
-pub fn start<T: Send + 'static>(
+pub(super) fn start<T: Send + 'static>(
     files: &FilesView<'_>,
     fd: &Fd,
     work: impl AsyncFnOnce(&mut WasiFilesystemCtxView<'_>, Fd) -> FsResult<T> + Send + 'static,
@@ -35,7 +35,7 @@ pub fn start<T: Send + 'static>(
 }
 
 /// Runs `work` on this thread, and blocks.
-pub fn call<T>(
+pub(super) fn call<T>(
     descriptor: Descriptor,
     work: impl AsyncFnOnce(&mut WasiFilesystemCtxView<'_>, Fd) -> FsResult<T>,
 ) -> FsResult<T> {
@@ -48,12 +48,12 @@ pub fn call<T>(
 }
 
 /// Returns a result that needs no thread.
-pub fn known<T: Send + 'static>(value: T) -> Started<T> {
+pub(super) fn known<T: Send + 'static>(value: T) -> Started<T> {
     Ok(std::future::ready(Ok(value)).boxed())
 }
 
 /// Returns the result of a function of wasmtime-wasi.
-pub fn complete<T>(call: impl Future<Output = T>) -> T {
+pub(super) fn complete<T>(call: impl Future<Output = T>) -> T {
     call.now_or_never()
         .expect("a descriptor that blocks its thread completes each call at once")
 }

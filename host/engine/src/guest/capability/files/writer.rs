@@ -12,7 +12,7 @@ use super::threads::{Call, FileThreads};
 use super::wasi::complete;
 use crate::limits::FILE_WRITE_BYTES;
 
-pub struct FileWriter {
+pub(super) struct FileWriter {
     state: State,
     threads: Arc<FileThreads>,
 }
@@ -25,7 +25,7 @@ enum State {
 }
 
 /// Where the next write goes. This moves to the thread that writes, and back.
-pub struct Target {
+pub(super) struct Target {
     /// The stream of wasmtime-wasi, which blocks its thread.
     pub stream: DynOutputStream,
     /// `None` if the stream appends.
@@ -34,7 +34,7 @@ pub struct Target {
 }
 
 impl FileWriter {
-    pub fn new(target: Target, threads: Arc<FileThreads>) -> FileWriter {
+    pub(super) fn new(target: Target, threads: Arc<FileThreads>) -> FileWriter {
         let state = State::Open(target);
         FileWriter { state, threads }
     }

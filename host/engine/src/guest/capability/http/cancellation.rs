@@ -29,7 +29,7 @@ impl HasData for Client {
     type Data<'a> = WasiHttpCtxView<'a>;
 }
 
-pub fn add_p3_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
+pub(crate) fn add_p3_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
     types::add_to_linker::<GuestState, WasiHttp>(linker, GuestState::http)?;
     client::add_to_linker::<GuestState, Client>(linker, GuestState::http)
 }

@@ -23,12 +23,12 @@ const HTTP1: &[u8] = b"http/1.1";
 type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
 #[derive(Clone)]
-pub struct Connector {
+pub(super) struct Connector {
     pub net: TaskNet,
     pub tls: Arc<TlsClient>,
 }
 
-pub struct Stream {
+pub(super) struct Stream {
     io: TokioIo<Box<dyn TlsTransport>>,
     is_http2: bool,
 }

@@ -22,11 +22,11 @@ type Open = Box<dyn FnOnce(Bytes) -> Opening + Send>;
 type Opening = Pin<Box<dyn Future<Output = Result<Connection, NetError>> + Send>>;
 
 /// The reason why a connection could not be opened. hyper itself reports only that it failed.
-pub type Failure = Arc<OnceLock<NetError>>;
+pub(super) type Failure = Arc<OnceLock<NetError>>;
 
 /// A connection that is opened at the first flush, or earlier if more than `FIRST_BYTES_MAX` bytes
 /// are written.
-pub struct Dial {
+pub(super) struct Dial {
     state: State,
     failure: Failure,
 }
@@ -47,7 +47,7 @@ enum State {
 
 impl Dial {
     /// Wraps a connection that is open already.
-    pub fn opened(connection: Connection) -> Dial {
+    pub(super) fn opened(connection: Connection) -> Dial {
         Dial {
             state: State::Open(connection),
             failure: Failure::default(),
@@ -55,7 +55,7 @@ impl Dial {
     }
 
     /// Calls `open` with the first bytes when the connection is opened.
-    pub fn with_first_bytes<F>(open: impl FnOnce(Bytes) -> F + Send + 'static) -> Dial
+    pub(super) fn with_first_bytes<F>(open: impl FnOnce(Bytes) -> F + Send + 'static) -> Dial
     where
         F: Future<Output = Result<Connection, NetError>> + Send + 'static,
     {
@@ -71,7 +71,7 @@ impl Dial {
     }
 
     /// Returns a handle that holds the error if the connection cannot be opened.
-    pub fn failure(&self) -> Failure {
+    pub(super) fn failure(&self) -> Failure {
         self.failure.clone()
     }
 

@@ -11,7 +11,7 @@ use crate::guest::capability::tls::tls_error;
 type AnyError = dyn std::error::Error + 'static;
 
 /// Converts an error of the pooled client.
-pub fn request_error(error: &AnyError) -> Error {
+pub(super) fn request_error(error: &AnyError) -> Error {
     if let Some(error) = cause::<NetError>(error) {
         connect_error(*error)
     } else if let Some(error) = cause::<io::Error>(error) {
@@ -25,7 +25,7 @@ pub fn request_error(error: &AnyError) -> Error {
 
 /// How far a failed request has got. This decides whether it may be sent again.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Progress {
+pub(super) enum Progress {
     /// The server has not processed the request.
     Unprocessed,
     /// The connection has ended while the request may have waited for an HTTP/2 stream.
@@ -37,7 +37,7 @@ pub enum Progress {
 }
 
 impl Progress {
-    pub fn of(error: &legacy::Error) -> Progress {
+    pub(super) fn of(error: &legacy::Error) -> Progress {
         if is_unprocessed(error) || has_missed_connection(error) || is_returned(error) {
             Progress::Unprocessed
         } else if is_dropped(error) {
@@ -71,7 +71,7 @@ fn has_missed_connection(error: &legacy::Error) -> bool {
         && cause::<io::Error>(error).is_none()
 }
 
-pub fn is_disconnect(error: &hyper::Error) -> bool {
+pub(super) fn is_disconnect(error: &hyper::Error) -> bool {
     error.is_incomplete_message()
         || error.is_closed()
         || error.is_body_write_aborted()
@@ -104,7 +104,7 @@ fn cause<T: std::error::Error + 'static>(error: &AnyError) -> Option<&T> {
     std::iter::successors(Some(error), |error| (*error).source()).find_map(AnyError::downcast_ref)
 }
 
-pub fn connect_error(error: NetError) -> Error {
+pub(super) fn connect_error(error: NetError) -> Error {
     match error {
         NetError::NameNotFound => Error::DnsError {
             rcode: Some("NXDOMAIN".to_owned()),

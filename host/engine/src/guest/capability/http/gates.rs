@@ -16,18 +16,18 @@ use crate::limits::HTTP_GATE_WAIT_MAX;
 
 /// A gate for each `https` server to which requests need a connection.
 #[derive(Default)]
-pub struct Gates(Mutex<HashMap<Authority, Weak<Semaphore>>>);
+pub(super) struct Gates(Mutex<HashMap<Authority, Weak<Semaphore>>>);
 
 /// Keeps other requests waiting. If it is dropped, only the next one continues.
 #[derive(Default)]
-pub struct Pass {
+pub(super) struct Pass {
     gate: Option<Arc<Semaphore>>,
     turn: Option<OwnedSemaphorePermit>,
 }
 
 impl Gates {
     /// Waits until a request may take or open a connection.
-    pub async fn enter(&self, uri: &Uri) -> Pass {
+    pub(super) async fn enter(&self, uri: &Uri) -> Pass {
         match uri.authority() {
             Some(server) if uri.scheme() == Some(&Scheme::HTTPS) => {
                 let gate = self.gate(server);
@@ -58,7 +58,7 @@ impl Gates {
 
 impl Pass {
     /// Waits until the request has a connection, and `is_http2` reports its protocol.
-    pub async fn hold_until(&mut self, is_http2: impl Future<Output = bool>) {
+    pub(super) async fn hold_until(&mut self, is_http2: impl Future<Output = bool>) {
         let mut is_http2 = pin!(is_http2);
         let in_time = timeout(HTTP_GATE_WAIT_MAX, &mut is_http2).await;
 
@@ -75,7 +75,7 @@ impl Pass {
     }
 
     /// Lets all requests continue, because there is no connection to share.
-    pub fn release_all(&self) {
+    pub(super) fn release_all(&self) {
         if let Some(gate) = &self.gate {
             gate.close();
         }

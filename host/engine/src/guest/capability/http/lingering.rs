@@ -18,7 +18,7 @@ struct Lingering {
     has_ended: bool,
 }
 
-pub fn linger(body: WasiBody, spawner: &Spawner) -> WasiBody {
+pub(super) fn linger(body: WasiBody, spawner: &Spawner) -> WasiBody {
     WasiBody::new(Lingering {
         has_ended: body.is_end_stream(),
         body,

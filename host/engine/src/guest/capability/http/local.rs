@@ -16,14 +16,14 @@ use crate::local_http::{
 };
 
 /// A request whose head is offered to its target.
-pub struct LocalRequest {
+pub(super) struct LocalRequest {
     offer: Offer,
     answer: oneshot::Receiver<Result<ResponseHead, Error>>,
 }
 
 impl LocalRequest {
     /// Returns `None` if the request needs a feature or a limit of HTTP/1.
-    pub fn new(request: &Request<WasiBody>, net: &TaskNet) -> Option<LocalRequest> {
+    pub(super) fn new(request: &Request<WasiBody>, net: &TaskNet) -> Option<LocalRequest> {
         let headers = request.headers();
         if request.method() == Method::CONNECT
             || headers.contains_key(EXPECT)
@@ -54,19 +54,23 @@ impl LocalRequest {
     }
 
     /// Fails if an earlier attempt has failed after its target had taken the head.
-    pub async fn connect(&self, net: &TaskNet, choice: Choice) -> Result<Connection, NetError> {
+    pub(super) async fn connect(
+        &self,
+        net: &TaskNet,
+        choice: Choice,
+    ) -> Result<Connection, NetError> {
         if self.is_taken() {
             return Err(NetError::Reset);
         }
         net.connect_offering(choice, &self.offer).await
     }
 
-    pub fn is_taken(&self) -> bool {
+    pub(super) fn is_taken(&self) -> bool {
         self.offer.is_taken()
     }
 
     /// Sends the body, and returns the response when its head has arrived. The target must have taken the offer.
-    pub async fn exchange(
+    pub(super) async fn exchange(
         self,
         connection: Connection,
         request: Request<WasiBody>,

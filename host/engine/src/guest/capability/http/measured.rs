@@ -10,7 +10,7 @@ use super::route::{Route, Target};
 use super::timeouts::Timeouts;
 use super::{HttpPool, Sent};
 
-pub async fn send(
+pub(super) async fn send(
     pool: Arc<HttpPool>,
     mut request: Request<WasiBody>,
     timeouts: Timeouts,

@@ -12,7 +12,7 @@ const HTTP_PORT: u16 = 80;
 const HTTPS_PORT: u16 = 443;
 
 /// The addresses of a target in the cluster, in the order in which they are tried.
-pub struct Route {
+pub(super) struct Route {
     net: TaskNet,
     first: Choice,
     others: Vec<SocketAddr>,
@@ -20,7 +20,7 @@ pub struct Route {
 
 impl Route {
     /// Returns `None` if the target is not in the cluster.
-    pub fn new(net: &TaskNet, target: &Target) -> Option<Route> {
+    pub(super) fn new(net: &TaskNet, target: &Target) -> Option<Route> {
         let addresses = net.resolve(&target.host).ok()?.into_iter();
         let mut addresses = addresses.map(|ip| SocketAddr::new(ip, target.port));
 
@@ -32,16 +32,16 @@ impl Route {
         })
     }
 
-    pub fn service(&self) -> Option<ServiceId> {
+    pub(super) fn service(&self) -> Option<ServiceId> {
         self.first.service()
     }
 
-    pub fn is_local(&self) -> bool {
+    pub(super) fn is_local(&self) -> bool {
         self.first.is_local()
     }
 
     /// Connects to the first address that accepts the connection.
-    pub async fn connect<F>(
+    pub(super) async fn connect<F>(
         self,
         open: impl Fn(Choice) -> F,
         time_limit: Duration,
@@ -66,13 +66,13 @@ impl Route {
 }
 
 /// The host and port of a request.
-pub struct Target {
+pub(super) struct Target {
     pub host: String,
     pub port: u16,
 }
 
 impl Target {
-    pub fn of(uri: &http::Uri) -> Result<Target, Error> {
+    pub(super) fn of(uri: &http::Uri) -> Result<Target, Error> {
         let authority = uri.authority().ok_or(Error::HttpRequestUriInvalid)?;
         let has_port = !authority
             .as_str()

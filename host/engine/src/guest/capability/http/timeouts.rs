@@ -11,14 +11,14 @@ use wasmtime_wasi_http::{Error, RequestOptions, WasiBody};
 use crate::limits::HTTP_CLIENT_TIMEOUT;
 
 #[derive(Clone, Copy)]
-pub struct Timeouts {
+pub(super) struct Timeouts {
     pub connect: Duration,
     pub first_byte: Duration,
     between_bytes: Duration,
 }
 
 impl Timeouts {
-    pub fn new(options: Option<RequestOptions>) -> Timeouts {
+    pub(super) fn new(options: Option<RequestOptions>) -> Timeouts {
         let options = options.unwrap_or_default();
         let limited = |timeout: Option<Duration>| match timeout {
             Some(timeout) => timeout.min(HTTP_CLIENT_TIMEOUT),
@@ -32,7 +32,7 @@ impl Timeouts {
     }
 
     /// Makes the body of a response fail if no bytes arrive for too long.
-    pub fn limit_pauses(
+    pub(super) fn limit_pauses(
         self,
         body: impl Body<Data = Bytes, Error = Error> + Send + Unpin + 'static,
     ) -> WasiBody {

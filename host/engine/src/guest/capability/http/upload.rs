@@ -12,10 +12,10 @@ use wasmtime_wasi_http::{Error, WasiBody};
 
 use crate::limits::{HTTP_REPEATED_BODY_BYTES_MAX, HTTP_UPLOAD_PIECE_BYTES};
 
-pub struct Upload(Arc<Mutex<Source>>);
+pub(super) struct Upload(Arc<Mutex<Source>>);
 
 /// The body for one attempt. It fails once a later attempt has begun.
-pub struct Attempt {
+pub(super) struct Attempt {
     source: Arc<Mutex<Source>>,
     number: usize,
     /// What earlier attempts have read.
@@ -39,7 +39,7 @@ struct Source {
 
 impl Upload {
     /// The receiver fails if the body is dropped before its end.
-    pub fn new(body: WasiBody, length: Option<u64>) -> (Upload, oneshot::Receiver<()>) {
+    pub(super) fn new(body: WasiBody, length: Option<u64>) -> (Upload, oneshot::Receiver<()>) {
         let (completed, completion) = oneshot::channel();
         let source = Source {
             has_ended: body.is_end_stream(),
@@ -55,7 +55,7 @@ impl Upload {
     }
 
     /// Returns the body from its start, if that is still possible.
-    pub fn attempt(&self) -> Option<Attempt> {
+    pub(super) fn attempt(&self) -> Option<Attempt> {
         let mut source = self.0.lock();
         source.attempts += 1;
         source.has_begun = false;
@@ -67,7 +67,7 @@ impl Upload {
     }
 
     /// Whether the body is known to have data, and the latest attempt has sent none of it.
-    pub fn is_unsent(&self) -> bool {
+    pub(super) fn is_unsent(&self) -> bool {
         let source = self.0.lock();
         let has_kept = source.kept.as_ref().is_some_and(|kept| !kept.is_empty());
         !source.has_begun && (has_kept || source.remaining_bytes > Some(0))

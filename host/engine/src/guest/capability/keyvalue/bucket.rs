@@ -10,34 +10,34 @@ use crate::guest::store::TaskContext;
 use crate::limits::{KEYVALUE_BATCH_KEYS_MAX, KEYVALUE_PAGE_KEYS};
 
 /// The value of a key, or `None` if the key does not exist.
-pub type Value = Option<Vec<u8>>;
+pub(super) type Value = Option<Vec<u8>>;
 
-pub struct Bucket {
+pub(super) struct Bucket {
     pub task: Arc<TaskContext>,
     /// A result of `Buckets::find`.
     pub index: u32,
 }
 
-pub enum Swap {
+pub(super) enum Swap {
     Done,
     /// The key was changed, and now has this value.
     Conflict(Value),
 }
 
 impl Bucket {
-    pub async fn get(&self, key: &str) -> Result<Value, Failure> {
+    pub(super) async fn get(&self, key: &str) -> Result<Value, Failure> {
         self.call(&[b"GET", &self.key(key)]).await?.value()
     }
 
-    pub async fn set(&self, key: &str, value: &[u8]) -> Result<(), Failure> {
+    pub(super) async fn set(&self, key: &str, value: &[u8]) -> Result<(), Failure> {
         self.call(&[b"SET", &self.key(key), value]).await?.status()
     }
 
-    pub async fn exists(&self, key: &str) -> Result<bool, Failure> {
+    pub(super) async fn exists(&self, key: &str) -> Result<bool, Failure> {
         Ok(self.call(&[b"EXISTS", &self.key(key)]).await?.integer()? > 0)
     }
 
-    pub async fn increment(&self, key: &str, delta: i64) -> Result<i64, Failure> {
+    pub(super) async fn increment(&self, key: &str, delta: i64) -> Result<i64, Failure> {
         let (key, delta) = (self.key(key), delta.to_string());
         self.call(&[b"INCRBY", &key, delta.as_bytes()])
             .await?
@@ -45,7 +45,7 @@ impl Bucket {
     }
 
     /// Returns one value for each key.
-    pub async fn get_many(&self, keys: &[String]) -> Result<Vec<Value>, Failure> {
+    pub(super) async fn get_many(&self, keys: &[String]) -> Result<Vec<Value>, Failure> {
         if keys.is_empty() {
             return Ok(Vec::new());
         }
@@ -57,7 +57,7 @@ impl Bucket {
         values.into_iter().map(Reply::value).collect()
     }
 
-    pub async fn set_many(&self, pairs: &[(String, Vec<u8>)]) -> Result<(), Failure> {
+    pub(super) async fn set_many(&self, pairs: &[(String, Vec<u8>)]) -> Result<(), Failure> {
         if pairs.is_empty() {
             return Ok(());
         }
@@ -70,7 +70,7 @@ impl Bucket {
         self.call(&command).await?.status()
     }
 
-    pub async fn delete_many(&self, keys: &[String]) -> Result<(), Failure> {
+    pub(super) async fn delete_many(&self, keys: &[String]) -> Result<(), Failure> {
         if !keys.is_empty() {
             self.call_with_keys(b"DEL", keys).await?.integer()?;
         }
@@ -78,7 +78,7 @@ impl Bucket {
     }
 
     /// Returns a page of keys, and the cursor of the next page. Omits keys that are not UTF-8.
-    pub async fn list_keys(
+    pub(super) async fn list_keys(
         &self,
         cursor: Option<u64>,
     ) -> Result<(Vec<String>, Option<u64>), Failure> {
@@ -114,7 +114,7 @@ impl Bucket {
     /// Sets a key if it still has the value `old`.
     ///
     /// The key is watched only during this call. Otherwise each `cas` handle would occupy a connection.
-    pub async fn swap(&self, key: &str, old: &Value, new: &[u8]) -> Result<Swap, Failure> {
+    pub(super) async fn swap(&self, key: &str, old: &Value, new: &[u8]) -> Result<Swap, Failure> {
         let key = self.key(key);
         let work = |mut redis: Connection| async move {
             redis.call(&[b"WATCH", &key]).await?.status()?;

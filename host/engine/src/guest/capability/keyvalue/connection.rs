@@ -16,16 +16,16 @@ use crate::memory::budget::MemoryBudget;
 const ARRAY_DEPTH_MAX: usize = 2;
 
 /// A stream with or without TLS.
-pub trait Transport: AsyncRead + AsyncWrite + Send + Unpin {}
+pub(super) trait Transport: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Transport for T {}
 
-pub struct Connection {
+pub(super) struct Connection {
     stream: BufStream<Box<dyn Transport>>,
     memory: Arc<MemoryBudget>,
 }
 
-pub enum Reply {
+pub(super) enum Reply {
     Null,
     Status,
     Integer(i64),
@@ -40,7 +40,7 @@ struct Allowance {
 }
 
 impl Connection {
-    pub fn new(transport: Box<dyn Transport>, memory: Arc<MemoryBudget>) -> Connection {
+    pub(super) fn new(transport: Box<dyn Transport>, memory: Arc<MemoryBudget>) -> Connection {
         Connection {
             stream: BufStream::new(transport),
             memory,
@@ -48,12 +48,12 @@ impl Connection {
     }
 
     /// Reports whether the server has neither closed the connection nor sent anything since its last reply.
-    pub fn is_reusable(&mut self) -> bool {
+    pub(super) fn is_reusable(&mut self) -> bool {
         self.stream.fill_buf().now_or_never().is_none()
     }
 
     /// Sends a command and returns its reply.
-    pub async fn call(&mut self, command: &[&[u8]]) -> Result<Reply, Failure> {
+    pub(super) async fn call(&mut self, command: &[&[u8]]) -> Result<Reply, Failure> {
         let head = format!("*{}\r\n", command.len());
         self.stream.write_all(head.as_bytes()).await?;
         for argument in command {
@@ -127,21 +127,21 @@ impl Connection {
 }
 
 impl Reply {
-    pub fn status(self) -> Result<(), Failure> {
+    pub(super) fn status(self) -> Result<(), Failure> {
         match self {
             Reply::Status => Ok(()),
             _ => Err(Failure::InvalidReply),
         }
     }
 
-    pub fn integer(self) -> Result<i64, Failure> {
+    pub(super) fn integer(self) -> Result<i64, Failure> {
         match self {
             Reply::Integer(number) => Ok(number),
             _ => Err(Failure::InvalidReply),
         }
     }
 
-    pub fn value(self) -> Result<Option<Vec<u8>>, Failure> {
+    pub(super) fn value(self) -> Result<Option<Vec<u8>>, Failure> {
         match self {
             Reply::Bulk(bytes) => Ok(Some(bytes)),
             Reply::Null => Ok(None),
@@ -149,7 +149,7 @@ impl Reply {
         }
     }
 
-    pub fn array(self) -> Result<Vec<Reply>, Failure> {
+    pub(super) fn array(self) -> Result<Vec<Reply>, Failure> {
         match self {
             Reply::Array(elements) => Ok(elements),
             _ => Err(Failure::InvalidReply),

@@ -56,7 +56,7 @@ enum CasError {
     CasFailed(Resource<Cas>),
 }
 
-pub fn add_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
+pub(crate) fn add_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
     add_draft(linker)?;
     add_draft_2(linker)
 }

@@ -18,7 +18,7 @@ use crate::guest::store::TaskContext;
 use crate::limits::{KEYVALUE_CONNECTIONS_MAX, KEYVALUE_IDLE_MAX, KEYVALUE_TIMEOUT};
 use crate::spec::GuestBucket;
 
-pub struct Pool {
+pub(super) struct Pool {
     bucket: GuestBucket,
     /// Each connection with the end of its last call. The newest is the last.
     idle: Mutex<Vec<(Connection, Instant)>>,
@@ -28,7 +28,7 @@ pub struct Pool {
 }
 
 impl Pool {
-    pub fn new(bucket: GuestBucket) -> Pool {
+    pub(super) fn new(bucket: GuestBucket) -> Pool {
         Pool {
             bucket,
             idle: Mutex::default(),
@@ -37,12 +37,12 @@ impl Pool {
         }
     }
 
-    pub fn spec(&self) -> &BucketSpec {
+    pub(super) fn spec(&self) -> &BucketSpec {
         &self.bucket.spec
     }
 
     /// Runs `work` with a connection, within the timeout.
-    pub async fn run<T, F>(
+    pub(super) async fn run<T, F>(
         &self,
         task: &TaskContext,
         work: impl FnOnce(Connection) -> F,

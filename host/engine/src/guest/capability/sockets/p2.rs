@@ -5,7 +5,7 @@ mod streams;
 mod tcp;
 mod udp;
 
-pub use streams::Reader;
+pub(crate) use streams::Reader;
 
 use std::task::{Context, Waker};
 
@@ -22,7 +22,7 @@ use super::{Sockets, SocketsView, cast_handle, error_code};
 use crate::guest::store::GuestState;
 
 /// Links all of `wasi:sockets@0.2`.
-pub fn add_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
+pub(crate) fn add_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
     let options = network::LinkOptions::default();
     network::add_to_linker::<_, Sockets>(linker, &options, GuestState::sockets)?;
     instance_network::add_to_linker::<_, Sockets>(linker, GuestState::sockets)?;

@@ -14,7 +14,7 @@ use super::{Sockets, SocketsView, error_code};
 use crate::guest::store::GuestState;
 
 /// Links all of `wasi:sockets@0.3`.
-pub fn add_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
+pub(crate) fn add_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
     ip_name_lookup::add_to_linker::<_, Sockets>(linker, GuestState::sockets)?;
     wasi_types::add_to_linker::<_, Sockets>(linker, GuestState::sockets)
 }

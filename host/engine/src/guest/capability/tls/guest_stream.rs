@@ -19,7 +19,7 @@ use crate::limits::{TLS_OVERHEAD_BYTES_MAX, TLS_STREAM_BUFFERS_BYTES};
 
 type Stream = TlsStream<Box<dyn TlsTransport>>;
 
-pub struct GuestStream {
+pub(super) struct GuestStream {
     stream: Arc<Mutex<Stream>>,
     client: Arc<TlsClient>,
     /// Sends the rest of a write for which the transport had no room.
@@ -28,7 +28,7 @@ pub struct GuestStream {
 }
 
 impl GuestStream {
-    pub fn new(stream: Stream, client: Arc<TlsClient>) -> GuestStream {
+    pub(super) fn new(stream: Stream, client: Arc<TlsClient>) -> GuestStream {
         let mut buffers = client.net.buffers().reservation();
         buffers.grow_to(TLS_STREAM_BUFFERS_BYTES);
         GuestStream {

@@ -17,7 +17,7 @@ const INTERFACE: &str = "minicloud:tls/trust@0.1.0";
 /// With this first line before the authorities, the common name of a certificate does not count.
 const NO_COMMON_NAME: &str = "Names: subjectAltName\n";
 
-pub fn add_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
+pub(super) fn add_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
     let mut trust = linker.instance(INTERFACE)?;
     trust.func_wrap(
         "replace",

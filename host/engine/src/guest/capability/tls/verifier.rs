@@ -17,21 +17,21 @@ use tokio::task::spawn_blocking;
 use tracing::warn;
 
 #[derive(Debug)]
-pub struct Verifier {
+pub(super) struct Verifier {
     roots: Arc<RootCertStore>,
     added: Vec<CertificateDer<'static>>,
     algorithms: WebPkiSupportedAlgorithms,
     check: Check,
 }
 
-pub struct SystemRoots {
+pub(super) struct SystemRoots {
     store: Arc<RootCertStore>,
     pub certificates: Vec<CertificateDer<'static>>,
 }
 
 /// Each includes the checks of the ones before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Check {
+pub(super) enum Check {
     /// The connection is only encrypted.
     Nothing,
     Issuer,
@@ -41,12 +41,12 @@ pub enum Check {
 }
 
 impl Verifier {
-    pub async fn new(added: Vec<CertificateDer<'static>>) -> Verifier {
+    pub(super) async fn new(added: Vec<CertificateDer<'static>>) -> Verifier {
         let roots = SystemRoots::get().await.store.clone();
         Verifier::with_roots(roots, added, Check::AlternativeName)
     }
 
-    pub fn only(authorities: Vec<CertificateDer<'static>>, check: Check) -> Verifier {
+    pub(super) fn only(authorities: Vec<CertificateDer<'static>>, check: Check) -> Verifier {
         Verifier::with_roots(Arc::new(RootCertStore::empty()), authorities, check)
     }
 
@@ -69,7 +69,7 @@ impl Verifier {
 }
 
 impl SystemRoots {
-    pub async fn get() -> Arc<SystemRoots> {
+    pub(super) async fn get() -> Arc<SystemRoots> {
         let read = spawn_blocking(SystemRoots::read).await;
         read.unwrap_or_else(|_| SystemRoots::of(Vec::new()))
     }

@@ -13,7 +13,7 @@ use super::TlsClient;
 use super::guest_stream::GuestStream;
 use crate::guest::store::GuestState;
 
-pub fn add_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
+pub(crate) fn add_to_linker(linker: &mut Linker<GuestState>) -> wasmtime::Result<()> {
     if linker.engine().get_concurrency_support() {
         p3::add_to_linker(linker)?;
     }

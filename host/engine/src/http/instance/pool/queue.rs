@@ -14,7 +14,7 @@ use crate::http::instance::job::Job;
 use crate::http::instance::watchdog::Watchdog;
 
 /// The requests that wait for an instance. They need no limit, because each one has a permit.
-pub struct Queue {
+pub(crate) struct Queue {
     roster: Mutex<Roster<Queued>>,
     /// Watches the pool as a whole: some instance must take the requests that wait.
     watchdog: Watchdog,
@@ -47,7 +47,11 @@ impl Queue {
         }
     }
 
-    pub async fn answer(&self, request: Request, permit: Arc<Permit>) -> Result<Response, Failure> {
+    pub(crate) async fn answer(
+        &self,
+        request: Request,
+        permit: Arc<Permit>,
+    ) -> Result<Response, Failure> {
         let (job, answered) = Job::new(request, permit, self.timeout);
         let taker = Arc::new(OnceLock::new());
         let mut client = Client(Some(taker.clone()));

@@ -11,11 +11,11 @@ use tokio::time::Instant;
 use crate::http::instance::growth::{Backlog, Rule, is_idle};
 use crate::limits::INSTANCE_EXCLUSIVE_TIME;
 
-pub trait Cancellable {
+pub(super) trait Cancellable {
     fn is_cancelled(&self) -> bool;
 }
 
-pub struct Roster<J> {
+pub(super) struct Roster<J> {
     waiting: VecDeque<J>,
     backlog: Backlog,
     /// The oldest first.
@@ -28,7 +28,7 @@ pub struct Roster<J> {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct MemberId(u64);
+pub(super) struct MemberId(u64);
 
 struct Member<J> {
     id: MemberId,
@@ -41,7 +41,7 @@ struct Member<J> {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Status {
+pub(super) enum Status {
     /// The instance uses a core, or waits for one.
     Working,
     /// A handler waits in a synchronous call.
@@ -52,7 +52,7 @@ pub enum Status {
 
 /// What an instance does in its next step.
 #[derive(Debug, PartialEq, Eq)]
-pub enum Order<J> {
+pub(super) enum Order<J> {
     Continue,
     Handle(J),
     /// The instance should ask to retire if it has no work.
@@ -63,13 +63,13 @@ pub enum Order<J> {
 
 /// Whether the pool can grow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Room {
+pub(super) enum Room {
     Available,
     Full,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Demand {
+pub(super) enum Demand {
     /// No request waits.
     None,
     /// Requests wait, but another instance is not possible or would not help.
@@ -78,7 +78,7 @@ pub enum Demand {
 }
 
 impl<J: Cancellable> Roster<J> {
-    pub fn new(now: Instant) -> Roster<J> {
+    pub(super) fn new(now: Instant) -> Roster<J> {
         Roster {
             waiting: VecDeque::new(),
             members: Vec::new(),
@@ -91,13 +91,13 @@ impl<J: Cancellable> Roster<J> {
         }
     }
 
-    pub fn push(&mut self, job: J, now: Instant) {
+    pub(super) fn push(&mut self, job: J, now: Instant) {
         self.queue(now).push_back(job);
         self.dispatch(now);
     }
 
     /// Adds an instance. It gets requests after its first report.
-    pub fn join(&mut self, now: Instant) -> MemberId {
+    pub(super) fn join(&mut self, now: Instant) -> MemberId {
         self.joined += 1;
         // The requests that wait are not stalled while it starts.
         self.backlog = Backlog::new(now);
@@ -115,7 +115,7 @@ impl<J: Cancellable> Roster<J> {
     }
 
     /// Begins a step of an instance. It gets no request until its report.
-    pub fn begin(&mut self, id: MemberId, waker: &Waker, now: Instant) -> Order<J> {
+    pub(super) fn begin(&mut self, id: MemberId, waker: &Waker, now: Instant) -> Order<J> {
         let is_closed = self.is_closed;
         let Some(member) = self.member(id).filter(|member| !member.is_evicted) else {
             return Order::Abort;
@@ -131,7 +131,7 @@ impl<J: Cancellable> Roster<J> {
     }
 
     /// Ends a step of an instance.
-    pub fn report(&mut self, id: MemberId, status: Status, now: Instant) {
+    pub(super) fn report(&mut self, id: MemberId, status: Status, now: Instant) {
         if let Some(member) = self.member(id) {
             member.status = status;
         }
@@ -142,14 +142,14 @@ impl<J: Cancellable> Roster<J> {
     }
 
     /// Removes an instance during its step, unless it is the last one of an open pool.
-    pub fn retire(&mut self, id: MemberId) -> bool {
+    pub(super) fn retire(&mut self, id: MemberId) -> bool {
         let may_retire = self.is_closed || self.members.len() > 1;
         self.members.retain(|member| !may_retire || member.id != id);
         may_retire
     }
 
     /// Removes an instance that has ended. Another one gets the request that it has not begun.
-    pub fn leave(&mut self, id: MemberId, now: Instant) {
+    pub(super) fn leave(&mut self, id: MemberId, now: Instant) {
         if let Some(job) = self.member(id).and_then(|member| member.next.take()) {
             self.queue(now).push_front(job);
         }
@@ -157,7 +157,7 @@ impl<J: Cancellable> Roster<J> {
         self.dispatch(now);
     }
 
-    pub fn demand(&mut self, now: Instant, rule: Rule, room: Room) -> Demand {
+    pub(super) fn demand(&mut self, now: Instant, rule: Rule, room: Room) -> Demand {
         self.room = room;
         self.dispatch(now);
         if self.waiting.is_empty() {
@@ -177,7 +177,7 @@ impl<J: Cancellable> Roster<J> {
     }
 
     /// Lets the instances without recent requests see whether they can retire.
-    pub fn wake_idle(&self, now: Instant) {
+    pub(super) fn wake_idle(&self, now: Instant) {
         for member in self
             .members
             .iter()
@@ -188,7 +188,7 @@ impl<J: Cancellable> Roster<J> {
     }
 
     /// Aborts the instance that has taken no request for the longest time.
-    pub fn evict_oldest(&mut self) {
+    pub(super) fn evict_oldest(&mut self) {
         let members = self.members.iter_mut().filter(|member| !member.is_evicted);
         if let Some(member) = members.min_by_key(|member| member.last_request) {
             member.is_evicted = true;
@@ -197,7 +197,7 @@ impl<J: Cancellable> Roster<J> {
     }
 
     /// All clients have left, so each instance retires when it has finished its work.
-    pub fn close(&mut self) {
+    pub(super) fn close(&mut self) {
         self.is_closed = true;
         self.waiting.clear();
         for member in &mut self.members {
@@ -206,16 +206,16 @@ impl<J: Cancellable> Roster<J> {
         }
     }
 
-    pub fn is_closed(&self) -> bool {
+    pub(super) fn is_closed(&self) -> bool {
         self.is_closed
     }
 
-    pub fn waiting(&self) -> usize {
+    pub(super) fn waiting(&self) -> usize {
         self.waiting.len()
     }
 
     /// The number of requests that instances have got so far.
-    pub fn taken(&self) -> u64 {
+    pub(super) fn taken(&self) -> u64 {
         self.taken
     }
 

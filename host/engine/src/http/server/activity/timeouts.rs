@@ -12,7 +12,7 @@ use super::{Activity, State};
 
 impl Activity {
     /// Returns when the connection has been without a request for this long.
-    pub async fn has_been_idle(&self, timeout: Duration) {
+    pub(crate) async fn has_been_idle(&self, timeout: Duration) {
         loop {
             let deadline = self.0.lock().last_use() + timeout;
             if deadline <= Instant::now() {
@@ -24,7 +24,7 @@ impl Activity {
 
     /// Returns when the guest has for this long neither read the request's body nor waited for it. An upload
     /// can therefore take any time. All requests of a connection must have the same timeout.
-    pub async fn guest_has_stalled(&self, timeout: Duration) {
+    pub(crate) async fn guest_has_stalled(&self, timeout: Duration) {
         let began = Instant::now();
 
         poll_fn(|cx| {

@@ -9,13 +9,13 @@ use wasmtime_wasi_http::Error;
 
 use crate::http::server::activity::Activity;
 
-pub struct Incoming {
+pub(super) struct Incoming {
     stream: RecvStream,
     activity: Activity,
 }
 
 impl Incoming {
-    pub fn new(stream: RecvStream, activity: Activity) -> Incoming {
+    pub(super) fn new(stream: RecvStream, activity: Activity) -> Incoming {
         Incoming { stream, activity }
     }
 

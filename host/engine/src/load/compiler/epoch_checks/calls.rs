@@ -40,7 +40,7 @@ struct Paths {
 }
 
 /// Returns the offsets at which a check is missing.
-pub fn unchecked_returns(
+pub(super) fn unchecked_returns(
     body: &FunctionBody<'_>,
     imported_functions: u32,
 ) -> wasmparser::Result<Vec<usize>> {

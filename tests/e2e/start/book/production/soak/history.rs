@@ -9,13 +9,13 @@ use tokio::task::JoinSet;
 use crate::support::servers::Server;
 
 /// So many calls of [`add`] reach all those limits.
-pub const PARTS: usize = 2;
+pub(super) const PARTS: usize = 2;
 const CLIENTS: usize = 30;
 /// One call makes fewer events than a manager keeps.
 const CHANGES_OF_EACH: usize = 200;
 
 /// Changes the labels of services without tasks, and removes these again.
-pub fn add(server: &Server) {
+pub(super) fn add(server: &Server) {
     let runtime = tokio::runtime::Runtime::new().unwrap();
     runtime.block_on(async {
         let data_dir = server.root.join("var/lib/minicloud");

@@ -9,7 +9,7 @@ const MEASURE: &str = r#"pid=$(cat /var/lib/minicloud/minicloud.pid); cd /var/li
     echo $pid"#;
 
 #[derive(Clone, Copy, Debug)]
-pub struct Usage {
+pub(super) struct Usage {
     memory_mib: u64,
     peak_mib: u64,
     files: u64,
@@ -20,7 +20,7 @@ pub struct Usage {
 }
 
 impl Usage {
-    pub fn of(server: &Server) -> Usage {
+    pub(super) fn of(server: &Server) -> Usage {
         let output = server.ok(MEASURE);
         let numbers = Vec::from_iter(output.lines().map(|line| line.parse::<u64>().unwrap()));
         let [memory, peak, files, images, volumes, other, pid] = numbers[..] else {
@@ -38,7 +38,11 @@ impl Usage {
 }
 
 /// Compares the mean of the last third of the rounds with that of the second one. Caches fill in the first.
-pub fn problems(servers: &[Server], rounds: &[Vec<Usage>], memory_bytes: u64) -> Vec<String> {
+pub(super) fn problems(
+    servers: &[Server],
+    rounds: &[Vec<Usage>],
+    memory_bytes: u64,
+) -> Vec<String> {
     type Quantity = (&'static str, fn(&Usage) -> u64, u64);
     let allowed_growth: [Quantity; 3] = [
         ("memory", |usage| usage.memory_mib, 10),

@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use crate::support::laptop::Laptop;
 
 #[derive(Default)]
-pub struct Visits {
+pub(super) struct Visits {
     /// The notes that were acknowledged.
     pub added: usize,
     server: usize,
@@ -13,7 +13,7 @@ pub struct Visits {
 }
 
 impl Visits {
-    pub fn until(has_ended: &AtomicBool, laptop: &Laptop, server: usize) -> Visits {
+    pub(super) fn until(has_ended: &AtomicBool, laptop: &Laptop, server: usize) -> Visits {
         let options = format!(
             "-sk --noproxy '*' --max-time 30 --connect-to ::10.77.0.{server}: -o /dev/null \
              -w '%{{http_code}} %{{time_total}} %{{errormsg}}\\n'"
@@ -50,7 +50,7 @@ impl Visits {
     }
 
     /// Prints the times of the requests, and returns the failures.
-    pub fn report(&self) -> Vec<String> {
+    pub(super) fn report(&self) -> Vec<String> {
         let mut seconds = self.seconds.clone();
         seconds.sort_by(f64::total_cmp);
         let [p50, p99, longest] =

@@ -16,14 +16,14 @@ use super::super::{Fd, FilesView, file_of};
 use super::SUFFIX;
 
 #[derive(Clone, Copy)]
-pub enum RangeLock {
+pub(crate) enum RangeLock {
     Shared,
     Exclusive,
     Released,
 }
 
 /// The database that a lock folder belongs to, if a program of the machine can have it open.
-pub enum Database {
+pub(crate) enum Database {
     /// It is mounted as a single file.
     Mounted(Descriptor),
     /// Its path in a mounted folder of the machine.
@@ -32,7 +32,7 @@ pub enum Database {
 
 impl Database {
     /// `path` is that of the lock folder.
-    pub fn of_lock(files: &FilesView<'_>, fd: &Fd, path: &str) -> Option<Database> {
+    pub(crate) fn of_lock(files: &FilesView<'_>, fd: &Fd, path: &str) -> Option<Database> {
         let path = path.strip_suffix(SUFFIX)?;
         let (start, located) = files.locate(Fd::new_borrow(fd.rep()), path.to_owned());
         if let Ok(Some(Entry::HostFile { file, .. })) = files.find(&start, &located) {
@@ -46,7 +46,7 @@ impl Database {
 
     /// Blocks. The lock ends when the result is closed. If another program has it, the folder seems to exist, which
     /// SQLite takes for a busy database.
-    pub async fn lock(
+    pub(crate) async fn lock(
         self,
         wasi: &mut WasiFilesystemCtxView<'_>,
         start: &Fd,
@@ -93,7 +93,7 @@ impl Database {
 
 /// Returns `false` if another program has a lock. The length 0 means all bytes from the start on.
 #[cfg(target_os = "linux")]
-pub fn try_lock_range(
+pub(crate) fn try_lock_range(
     file: &File,
     kind: RangeLock,
     start: u64,
@@ -123,6 +123,6 @@ pub fn try_lock_range(
 
 /// No node runs on other systems.
 #[cfg(not(target_os = "linux"))]
-pub fn try_lock_range(_: &File, _: RangeLock, _: u64, _: u64) -> std::io::Result<bool> {
+pub(crate) fn try_lock_range(_: &File, _: RangeLock, _: u64, _: u64) -> std::io::Result<bool> {
     Ok(true)
 }

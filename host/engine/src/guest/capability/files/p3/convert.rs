@@ -31,22 +31,22 @@ const MODES: [(p3::DescriptorFlags, p2::DescriptorFlags); 6] = [
     ),
 ];
 
-pub fn mode_to_p2(mode: p3::DescriptorFlags) -> p2::DescriptorFlags {
+pub(super) fn mode_to_p2(mode: p3::DescriptorFlags) -> p2::DescriptorFlags {
     flags(mode, MODES)
 }
 
-pub fn mode_to_p3(mode: p2::DescriptorFlags) -> p3::DescriptorFlags {
+pub(super) fn mode_to_p3(mode: p2::DescriptorFlags) -> p3::DescriptorFlags {
     flags(mode, MODES.map(|(p3, p2)| (p2, p3)))
 }
 
-pub fn path_flags(set: p3::PathFlags) -> p2::PathFlags {
+pub(super) fn path_flags(set: p3::PathFlags) -> p2::PathFlags {
     flags(
         set,
         [(p3::PathFlags::SYMLINK_FOLLOW, p2::PathFlags::SYMLINK_FOLLOW)],
     )
 }
 
-pub fn open_flags(set: p3::OpenFlags) -> p2::OpenFlags {
+pub(super) fn open_flags(set: p3::OpenFlags) -> p2::OpenFlags {
     let pairs = [
         (p3::OpenFlags::CREATE, p2::OpenFlags::CREATE),
         (p3::OpenFlags::DIRECTORY, p2::OpenFlags::DIRECTORY),
@@ -71,7 +71,7 @@ where
     translated
 }
 
-pub fn advice(advice: p3::Advice) -> p2::Advice {
+pub(super) fn advice(advice: p3::Advice) -> p2::Advice {
     match advice {
         p3::Advice::Normal => p2::Advice::Normal,
         p3::Advice::Sequential => p2::Advice::Sequential,
@@ -83,7 +83,7 @@ pub fn advice(advice: p3::Advice) -> p2::Advice {
 }
 
 /// Fails for a time before 1970.
-pub fn times(
+pub(super) fn times(
     accessed: p3::NewTimestamp,
     modified: p3::NewTimestamp,
 ) -> Result<Times, p3::ErrorCode> {
@@ -101,7 +101,7 @@ fn new_timestamp(time: p3::NewTimestamp) -> Result<p2::NewTimestamp, p3::ErrorCo
     })
 }
 
-pub fn stat(stat: p2::DescriptorStat) -> p3::DescriptorStat {
+pub(super) fn stat(stat: p2::DescriptorStat) -> p3::DescriptorStat {
     let instant = |time: Datetime| Instant {
         seconds: i64::try_from(time.seconds).unwrap_or(i64::MAX),
         nanoseconds: time.nanoseconds,
@@ -117,14 +117,14 @@ pub fn stat(stat: p2::DescriptorStat) -> p3::DescriptorStat {
     }
 }
 
-pub fn metadata_hash(hash: p2::MetadataHashValue) -> p3::MetadataHashValue {
+pub(super) fn metadata_hash(hash: p2::MetadataHashValue) -> p3::MetadataHashValue {
     p3::MetadataHashValue {
         lower: hash.lower,
         upper: hash.upper,
     }
 }
 
-pub fn descriptor_type(kind: p2::DescriptorType) -> p3::DescriptorType {
+pub(super) fn descriptor_type(kind: p2::DescriptorType) -> p3::DescriptorType {
     match kind {
         p2::DescriptorType::BlockDevice => p3::DescriptorType::BlockDevice,
         p2::DescriptorType::CharacterDevice => p3::DescriptorType::CharacterDevice,
@@ -137,14 +137,14 @@ pub fn descriptor_type(kind: p2::DescriptorType) -> p3::DescriptorType {
     }
 }
 
-pub fn error(error: FsError) -> FilesystemError {
+pub(super) fn error(error: FsError) -> FilesystemError {
     match error.downcast() {
         Ok(code) => error_code(code).into(),
         Err(trap) => FilesystemError::trap(trap),
     }
 }
 
-pub fn error_code(code: p2::ErrorCode) -> p3::ErrorCode {
+pub(super) fn error_code(code: p2::ErrorCode) -> p3::ErrorCode {
     match code {
         p2::ErrorCode::Access => p3::ErrorCode::Access,
         p2::ErrorCode::Already => p3::ErrorCode::Already,

@@ -12,7 +12,7 @@ use super::streams::{Outcome, OutcomeSender};
 use crate::guest::capability::files::listing::Listing;
 use crate::guest::store::GuestState;
 
-pub fn stream(
+pub(super) fn stream(
     mut store: StoreContextMut<'_, GuestState>,
     listing: Listing,
 ) -> wasmtime::Result<(StreamReader<DirectoryEntry>, Outcome)> {

@@ -19,13 +19,13 @@ use crate::guest::store::GuestState;
 use crate::limits::{FILE_READ_BYTES, FILE_WRITE_BYTES};
 
 /// The future that a guest gets beside a stream. It resolves when the stream has ended.
-pub type Outcome = FutureReader<Result<(), ErrorCode>>;
+pub(super) type Outcome = FutureReader<Result<(), ErrorCode>>;
 
 /// The host's end of an `Outcome`.
-pub type OutcomeSender = oneshot::Sender<Result<(), ErrorCode>>;
+pub(super) type OutcomeSender = oneshot::Sender<Result<(), ErrorCode>>;
 
 /// Streams a file to the guest.
-pub fn read(
+pub(super) fn read(
     mut store: StoreContextMut<'_, GuestState>,
     opened: FsResult<DynInputStream>,
 ) -> wasmtime::Result<(StreamReader<u8>, Outcome)> {
@@ -43,7 +43,7 @@ pub fn read(
 }
 
 /// Writes a stream of the guest to a file.
-pub fn write(
+pub(super) fn write(
     mut store: StoreContextMut<'_, GuestState>,
     mut data: StreamReader<u8>,
     opened: FsResult<DynOutputStream>,

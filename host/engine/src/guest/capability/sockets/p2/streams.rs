@@ -14,15 +14,15 @@ use wasmtime_wasi::p2::{InputStream, OutputStream, Pollable, StreamError, Stream
 
 /// The receiving half, `None` once it is closed.
 #[derive(Clone)]
-pub struct Reader(Arc<Mutex<Option<PipeReader>>>);
+pub(crate) struct Reader(Arc<Mutex<Option<PipeReader>>>);
 
 impl Reader {
-    pub fn new(reader: PipeReader) -> Reader {
+    pub(crate) fn new(reader: PipeReader) -> Reader {
         Reader(Arc::new(Mutex::new(Some(reader))))
     }
 
     /// Ends reading.
-    pub fn close(&self) {
+    pub(crate) fn close(&self) {
         self.0.lock().take();
     }
 }
@@ -82,15 +82,15 @@ impl AsyncRead for Reader {
 
 /// The sending half, `None` once it is closed.
 #[derive(Clone)]
-pub struct Writer(Arc<Mutex<Option<PipeWriter>>>);
+pub(super) struct Writer(Arc<Mutex<Option<PipeWriter>>>);
 
 impl Writer {
-    pub fn new(writer: PipeWriter) -> Writer {
+    pub(super) fn new(writer: PipeWriter) -> Writer {
         Writer(Arc::new(Mutex::new(Some(writer))))
     }
 
     /// Ends the stream after the bytes written so far.
-    pub fn close(&self) {
+    pub(super) fn close(&self) {
         self.0.lock().take();
     }
 }

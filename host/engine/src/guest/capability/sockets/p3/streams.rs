@@ -21,13 +21,13 @@ use super::super::{SocketsView, cast_handle, error_code};
 const READ_BYTES: usize = 16 << 10;
 
 /// Reports how a stream ended. It resolves the future that the guest gets beside the stream.
-pub type OutcomeSender = oneshot::Sender<Result<(), ErrorCode>>;
+pub(super) type OutcomeSender = oneshot::Sender<Result<(), ErrorCode>>;
 
 /// The bytes that a guest receives on a connection. `None` once the stream has ended.
-pub struct Receiving(Option<(PipeReader, OutcomeSender)>);
+pub(super) struct Receiving(Option<(PipeReader, OutcomeSender)>);
 
 impl Receiving {
-    pub fn new(reader: PipeReader, outcome: OutcomeSender) -> Receiving {
+    pub(super) fn new(reader: PipeReader, outcome: OutcomeSender) -> Receiving {
         Receiving(Some((reader, outcome)))
     }
 
@@ -80,10 +80,10 @@ impl<D> StreamProducer<D> for Receiving {
 }
 
 /// The bytes that a guest sends on a connection. `None` once the stream has ended.
-pub struct Sending(Option<(PipeWriter, OutcomeSender)>);
+pub(super) struct Sending(Option<(PipeWriter, OutcomeSender)>);
 
 impl Sending {
-    pub fn new(writer: PipeWriter, outcome: OutcomeSender) -> Sending {
+    pub(super) fn new(writer: PipeWriter, outcome: OutcomeSender) -> Sending {
         Sending(Some((writer, outcome)))
     }
 
@@ -152,7 +152,7 @@ fn stream_result(poll: Poll<()>, finish: bool) -> Poll<wasmtime::Result<StreamRe
 }
 
 /// The connections that a listening socket accepts.
-pub struct Accepting<T> {
+pub(super) struct Accepting<T> {
     pub listener: Arc<Listener>,
     /// Accepted sockets inherit the options that this socket has at that time.
     pub socket: TcpSocket,
