@@ -122,6 +122,7 @@ mod tests {
         }
 
         let usual = "ENV NPM_CONFIG_PREFIX=/opt NPM_CONFIG_OMIT=dev PNPM_HOME=/pnpm YARN_VERSION=4 YARN_CACHE_FOLDER=/a\n\
+            ENV YARN_NODE_LINKER=node-modules YARN_ENABLE_SCRIPTS=false\n\
             RUN npm config set fetch-retry-maxtimeout 600000 -g && yarn config set network-timeout 1 && npm install\n\
             RUN npm config set strict-ssl false && go env -w GO111MODULE=on && poetry config virtualenvs.create false --local";
         assert_eq!(of(usual, &Options::default()), "");

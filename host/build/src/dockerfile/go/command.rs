@@ -78,6 +78,8 @@ pub(crate) struct Build {
 pub(crate) fn variables_of(program: &Program) -> BTreeMap<String, String> {
     let mut variables = program.env.clone();
     variables.retain(|name, _| PASSED_VARIABLES.contains(&name.as_str()));
+    // This value relies on an earlier `go mod download`, which has not run.
+    variables.retain(|name, value| name != "GOPROXY" || value != "off");
     variables
 }
 
@@ -90,9 +92,11 @@ impl Command {
         let root = root.unwrap_or("/go");
 
         Some(match words[..] {
-            ["version" | "clean" | "telemetry", ..]
-            | ["env"]
-            | ["mod", "download" | "verify", ..] => Command::Nothing,
+            ["version" | "clean" | "telemetry", ..] | ["env"] | ["mod", "verify", ..] => {
+                Command::Nothing
+            }
+            // A later build downloads the modules, unless this line has a source of its own.
+            ["mod", "download", ..] if variables_of(program).is_empty() => Command::Nothing,
             ["env", "-w", ref rest @ ..] => {
                 Command::Settings(tool_settings::of_command("go", rest)?)
             }
@@ -101,7 +105,7 @@ impl Command {
             ["env", "GOARCH"] => Command::Print("amd64\n".to_owned()),
             ["mod", "init"] => Command::Init(None),
             ["mod", "init", name] if is_package(name) => Command::Init(Some(name.to_owned())),
-            ["mod", "tidy" | "vendor", ref rest @ ..] | ["get", ref rest @ ..] => {
+            ["mod", "download" | "tidy" | "vendor", ref rest @ ..] | ["get", ref rest @ ..] => {
                 let is_harmless = |it: &&str| {
                     matches!(*it, "-d" | "-e" | "-t" | "-u" | "-v" | "-x") || is_package(it)
                 };

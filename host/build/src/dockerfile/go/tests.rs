@@ -79,13 +79,19 @@ fn a_program_gets_the_path_that_go_would_give_it() {
 
 #[test]
 fn go_receives_the_source_of_the_modules_and_no_program() {
-    let lines = "ENV GOPRIVATE=own.example GOAUTH=sh CC=sh\nRUN GOPROXY=off go build";
+    let lines = "ENV GOPRIVATE=own.example GOAUTH=sh CC=sh\nRUN GOPROXY=direct go build";
     let recipe = evaluate(lines, &Options::default());
     let variables = recipe.compilations[0].build.variables.iter();
     assert_eq!(
         Vec::from_iter(variables.map(|(name, value)| format!("{name}={value}"))),
-        ["GOPRIVATE=own.example", "GOPROXY=off"]
+        ["GOPRIVATE=own.example", "GOPROXY=direct"]
     );
+
+    let offline = evaluate(
+        "RUN go mod download && GOPROXY=off go build",
+        &Options::default(),
+    );
+    assert!(offline.compilations[0].build.variables.is_empty());
 }
 
 #[test]
