@@ -28,7 +28,7 @@ impl Evaluator<'_, '_> {
             variables.entry("HOME".to_owned()).or_insert(home);
         }
         let line = args.join(" ");
-        if line.split(['&', ';', '\n']).any(edits_found_packages) {
+        if edits_found_packages(&line) {
             self.refuse_patch("find with sed");
         }
 
@@ -160,9 +160,28 @@ impl Evaluator<'_, '_> {
 }
 
 /// Such a `find` would meet no file and succeed, because a stage lacks the installed packages.
-fn edits_found_packages(pipeline: &str) -> bool {
-    let words = || pipeline.split([' ', '\t', '"', '\'', '(', '|']);
-    let has_packages =
-        |word: &str| word.starts_with("/usr/local/lib") || word.contains("site-packages");
-    words().any(|it| it == "find") && words().any(has_packages) && words().any(|it| it == "sed")
+fn edits_found_packages(line: &str) -> bool {
+    let has = |text: &str, is_wanted: fn(&str) -> bool| {
+        text.split([' ', '\t', '"', '\'', '(', '|']).any(is_wanted)
+    };
+    let commands = || line.split(['&', ';', '\n']);
+
+    let finds_packages = |command: &str| {
+        has(command, |word| word == "find")
+            && has(command, |word| {
+                word.starts_with("/usr/local/lib") || word.contains("site-packages")
+            })
+            && !has(command, |word| word == "-delete" || word == "rm")
+    };
+    let edits = |command: &str| {
+        let is_in_place = |word: &str| {
+            word.starts_with("--in-place")
+                || (word.starts_with('-')
+                    && word
+                        .trim_start_matches(['-', 'E', 'r', 'n', 's'])
+                        .starts_with('i'))
+        };
+        has(command, |word| word == "sed") && has(command, is_in_place)
+    };
+    commands().any(finds_packages) && commands().any(edits)
 }

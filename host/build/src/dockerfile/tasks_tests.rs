@@ -283,6 +283,11 @@ fn a_file_that_a_task_or_a_bundler_would_miss_is_an_obstacle() {
             "'dockerfile:site-packages'",
         ),
         (
+            "RUN for f in $(find /usr/local/lib -name a.py); do sed -i 1d $f; done",
+            ("a.py", ""),
+            "'dockerfile:site-packages'",
+        ),
+        (
             "COPY . .\nRUN find /usr/local/lib -delete && sed -i 1d a.py",
             ("a.py", ""),
             "",
