@@ -30,6 +30,21 @@ pub(crate) use node::program_of_package;
 /// Returns `None` for a use that is not implemented.
 type Utility = fn(&mut Shell<'_>, &[String], Place) -> Option<Ran>;
 
+type Finder = fn(&str) -> Option<Utility>;
+
+const OF_POSIX: [Finder; 8] = [
+    builtins::find,
+    filters::find,
+    files::find,
+    modes::find,
+    search::find,
+    sed::find,
+    text::find,
+    test::find,
+];
+/// The programs that images add, to start their servers.
+const OF_IMAGES: [Finder; 4] = [launchers::find, supervisor::find, users::find, waits::find];
+
 /// The options of a command, and its other arguments.
 struct Options<'a> {
     given: Vec<(&'a str, &'a str)>,
@@ -64,22 +79,16 @@ pub(crate) fn replaces_script(name: &str) -> bool {
     waits::SCRIPTS.contains(&name)
 }
 
+/// Whether this is a name that a project could give to a script of its own, such as `bin/test`.
+pub(crate) fn is_of_posix(name: &str) -> bool {
+    OF_POSIX.iter().any(|find| find(name).is_some())
+}
+
 fn find(name: &str) -> Option<Utility> {
-    let groups = [
-        builtins::find,
-        launchers::find,
-        filters::find,
-        files::find,
-        modes::find,
-        search::find,
-        sed::find,
-        supervisor::find,
-        text::find,
-        users::find,
-        test::find,
-        waits::find,
-    ];
-    groups.iter().find_map(|find| find(name))
+    OF_POSIX
+        .iter()
+        .chain(&OF_IMAGES)
+        .find_map(|find| find(name))
 }
 
 impl<'a> Options<'a> {

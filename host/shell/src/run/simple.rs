@@ -8,6 +8,8 @@ use crate::{FileKind, Program, Refusal, Target, commands, path};
 /// The exit code if a file does not exist.
 const NOT_FOUND: u8 = 127;
 
+const SYSTEM_FOLDERS: [&str; 4] = ["/bin/", "/sbin/", "/usr/bin/", "/usr/local/bin/"];
+
 impl Shell<'_> {
     pub(super) fn simple(
         &mut self,
@@ -88,7 +90,10 @@ impl Shell<'_> {
 
         // The image has no files for its programs, so `/venv/bin/python` is just `python`.
         let is_of_package = !command.contains('/') || command.contains("node_modules/.bin/");
-        let is_in_bin = matches!(path::file_name(path::parent(command)), "bin" | "sbin");
+        let is_of_project = |file: &String| !SYSTEM_FOLDERS.iter().any(|it| file.starts_with(it));
+        let is_own_script = file.as_ref().is_some_and(is_of_project) && commands::is_of_posix(name);
+        let is_in_bin =
+            matches!(path::file_name(path::parent(command)), "bin" | "sbin") && !is_own_script;
         let is_by_name = is_of_package || is_in_bin || commands::replaces_script(name);
         // The programs of coreutils behave as the builtins of Bash, whichever shell starts them.
         if command.contains('/') && is_in_bin && matches!(name, "echo" | "test" | "[") {

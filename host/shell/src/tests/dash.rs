@@ -8,6 +8,7 @@ const SCRIPTS: &[&str] = &[
     "echo a; . ./missing; echo b",
     "[ 1 == 1 ]; echo $?; [[ a ]]; echo $?; echo A=1 > e; source ./e; echo -e $? $A; [ == = == ]; echo $?",
     r"/bin/echo -e 'a\nb'; /bin/echo 'c\nd'; /usr/bin/test a == a; echo $?",
+    "mkdir -p app/bin; cd app; echo 'echo own $1; exit 3' > bin/test; chmod +x bin/test; ./bin/test unit; echo $?",
     "echo '[[ a ]] && echo yes' > s; chmod +x s; bash -c ./s",
     "echo a > f; cat missing f; echo $?",
     "touch f; readlink f; echo $?; readlink absent || echo none",
