@@ -2,6 +2,8 @@
 //!
 //! Compose reads a value without quotes as a boolean, a number or a date if it can, and then prints that as Go does. So
 //! `True` becomes `true`, and `3.10` becomes `3.1`. This happens before the interpolation, whose results stay text.
+use jiff::civil::DateTime;
+
 use crate::tree::{Kind, Node};
 
 const MAPS: [&[&str]; 4] = [
@@ -44,14 +46,14 @@ fn respelled(text: &str) -> Option<String> {
 /// Only a day, or a time in UTC with whole seconds.
 fn date(text: &str) -> Option<String> {
     let shape = text.replace(|c: char| c.is_ascii_digit(), "0");
-    let is_in = |at: usize, last: &str| {
-        text.get(at..at + 2)
-            .is_some_and(|it| ("01"..=last).contains(&it))
-    };
+    // The library accepts a leap second, which Go does not.
+    let is_valid =
+        || text.trim_end_matches('Z').parse::<DateTime>().is_ok() && !text.ends_with(":60Z");
     match shape.as_str() {
-        _ if !is_in(5, "12") || !is_in(8, "31") => None,
-        "0000-00-00" => Some(format!("{text} 00:00:00 +0000 UTC")),
-        "0000-00-00T00:00:00Z" => Some(format!("{} {} +0000 UTC", &text[..10], &text[11..19])),
+        "0000-00-00" if is_valid() => Some(format!("{text} 00:00:00 +0000 UTC")),
+        "0000-00-00T00:00:00Z" if is_valid() => {
+            Some(format!("{} {} +0000 UTC", &text[..10], &text[11..19]))
+        }
         _ => None,
     }
 }
@@ -97,7 +99,7 @@ mod tests {
             assert_eq!(respelled(written).as_deref(), Some(read));
         }
 
-        let kept = "yes tRue 0 -0 8000 0.0001 12345678901234567890 12e3456 _1 1.2.3 12:30 2024-13-45 -inf ${A} 1é";
+        let kept = "yes tRue 0 -0 8000 0.0001 12345678901234567890 12e3456 _1 1.2.3 12:30 2024-13-45 2024-02-30 2024-01-01T25:00:00Z -inf ${A} 1é";
         for text in kept.split(' ') {
             assert_eq!(respelled(text).as_deref().unwrap_or(text), text);
         }
