@@ -18,7 +18,6 @@ mod previews;
 mod sso;
 mod volumes;
 
-use std::panic::AssertUnwindSafe;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -46,8 +45,7 @@ pub type NetworkStream = TokioIo<Upgraded>;
 #[derive(Clone, Debug)]
 pub struct Client {
     socket: PathBuf,
-    /// Released programs can rely on a client being safe to unwind.
-    remote: Option<Arc<AssertUnwindSafe<Box<dyn Connector>>>>,
+    remote: Option<Arc<dyn Connector>>,
 }
 
 type Result<T> = std::result::Result<T, ClientError>;
@@ -71,7 +69,7 @@ impl Client {
     pub fn remote(connector: impl Connector + 'static, folder: &Path) -> Client {
         Client {
             socket: socket::path(folder),
-            remote: Some(Arc::new(AssertUnwindSafe(Box::new(connector)))),
+            remote: Some(Arc::new(connector)),
         }
     }
 

@@ -15,7 +15,7 @@ use super::{
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ServiceChange {
-    /// An empty string means the default hostname.
+    /// In an update, an empty string means the default hostname.
     #[serde(default)]
     pub hostname: Option<String>,
     /// 0 means the default limit.
@@ -28,7 +28,7 @@ pub struct ServiceChange {
     pub reserve_memory_bytes: Option<u64>,
     #[serde(default)]
     pub reserve_cpu_millis: Option<u32>,
-    /// 0 means the default of the image.
+    /// In an update, 0 means the default of the image.
     #[serde(default)]
     pub concurrency: Option<u32>,
     /// 0 means no limit.

@@ -2,7 +2,7 @@
 //! and how `service inspect` shows them.
 //!
 //! The API, the log, the node and the engine pass these types on as a whole, and name no field.
-//! Older settings are fields of [`super::TaskTemplate`], because released programs use them there.
+//! Older settings are fields of [`super::TaskTemplate`], where the stored state has them.
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::net::IpAddr;
