@@ -12,6 +12,8 @@ import { promisify } from "node:util";
 
 /** The limit for each wait. Only a failing test reaches it. */
 export const DEADLINE_MS = 120_000;
+/** A command can compile large components without optimisation. */
+const COMMAND_TIMEOUT_MS = 20 * 60_000;
 const RETRY_MS = 100;
 
 /** Waits until `condition` returns a true value, and returns it. */
@@ -87,7 +89,7 @@ export class Cluster {
   }
 
   async #execute(program, args) {
-    const { stdout } = await promisify(execFile)(program, args, { ...this.#options, timeout: DEADLINE_MS });
+    const { stdout } = await promisify(execFile)(program, args, { ...this.#options, timeout: COMMAND_TIMEOUT_MS });
     return stdout.trim();
   }
 }

@@ -21,7 +21,7 @@ const TEST_THREADS_MIN: usize = 6;
 /// The program with the tests on real clusters.
 const END_TO_END: &str = "e2e";
 /// The tests on clusters that depend on how long a request takes, which tests that compile beside them would distort.
-/// They run first, one for each core.
+/// They run last, when the components are compiled, and one for each core.
 const TIMED: [&str; 3] = [
     "run::automation::autoscale::",
     "watch::browser::",
@@ -210,12 +210,12 @@ fn on_clusters(report: &Report, program: &TestProgram, skipped: &[&str]) -> anyh
         options.extend(["--skip", name]);
     }
 
+    let run = || program.run(&options, Shown::Progress);
+    report.add(report.step("tests on clusters", run)?);
+
     let few = format!("--test-threads={}", cores());
     let timed = || program.run(&[&[few.as_str()][..], &TIMED].concat(), Shown::Progress);
     report.add(report.step("timed tests on clusters", timed)?);
-
-    let run = || program.run(&options, Shown::Progress);
-    report.add(report.step("tests on clusters", run)?);
     Ok(())
 }
 
