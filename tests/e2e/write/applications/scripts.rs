@@ -175,5 +175,5 @@ fn a_site_has_no_programs() {
         "compose.yml",
         "services: {web: {build: ., working_dir: /app}}",
     );
-    assert_contains(&shop.ok("compose up -d"), "'working_dir' is ignored");
+    assert_contains(&shop.refused("compose up -d"), "'compose:working_dir'");
 }
