@@ -120,21 +120,13 @@ def check_upload():
 
 
 def check_streamed_request():
-    """ASGI echoes the first line before the second one is sent. WSGI gets the request when its body is complete."""
+    """An instance handles one request at a time, so it gets the request when the body is complete."""
     connection = connect()
     connection.putrequest("POST", "/echo")
     connection.putheader("Transfer-Encoding", "chunked")
     connection.endheaders(b"4\r\none\n\r\n")
-    if options.kind == "wsgi":
-        connection.send(b"4\r\ntwo\n\r\n0\r\n\r\n")
-        equal(connection.getresponse().read(), b"one\ntwo\n")
-        return
-
-    response = connection.getresponse()
-    equal(response.read(4), b"one\n")
-
     connection.send(b"4\r\ntwo\n\r\n0\r\n\r\n")
-    equal(response.read(), b"two\n")
+    equal(connection.getresponse().read(), b"one\ntwo\n")
 
 
 def check_streamed_response():
