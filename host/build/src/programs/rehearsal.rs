@@ -19,6 +19,7 @@ pub(crate) struct Rehearsal<'a> {
     pub started: Vec<Program>,
     /// The last script that did not exist.
     missing: Option<String>,
+    missing_env_file: Option<String>,
     is_done: bool,
     ports: Ports,
 }
@@ -33,6 +34,7 @@ pub(crate) fn rehearse<'a>(
         findings: Findings::default(),
         started: Vec::new(),
         missing: None,
+        missing_env_file: None,
         is_done: false,
         ports: match service.is_some_and(|it| it.has_clients) {
             true => Ports::Used,
@@ -95,6 +97,13 @@ pub(crate) fn rehearse<'a>(
         )),
         _ => {}
     }
+
+    let is_certain = |file: &String| service.is_some() && !was_incomplete && !is_unseen(file);
+    if let Some(file) = rehearsal.missing_env_file.take().filter(is_certain) {
+        rehearsal.findings.obstacle(format!(
+            "its command needs the env file {file}, which is not in the image: add the file, or remove it from the command"
+        ));
+    }
     rehearsal
 }
 
@@ -147,6 +156,13 @@ impl Programs for Rehearsal<'_> {
         self.missing = Some(path.to_owned());
     }
 
+    fn miss_env_file(&mut self, path: &str) {
+        // An earlier program can have written the file.
+        if self.started.is_empty() {
+            self.missing_env_file.get_or_insert(path.to_owned());
+        }
+    }
+
     fn package(&self) -> Option<&Package> {
         self.process.package.as_ref()
     }
@@ -159,11 +175,22 @@ impl Programs for Rehearsal<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::programs::sandbox::Absent;
 
     /// Returns the obstacles in one line.
     fn obstacles(command: &str, is_incomplete: bool) -> String {
         let (mut process, mut files, mut start) =
             (Process::default(), Files::default(), Start::default());
+        process.package = Some(Package {
+            has_sources: true,
+            ..Package::default()
+        });
+        let left_out = Absent {
+            source: "/service.env".to_owned(),
+            line: 1,
+            is_named: false,
+        };
+        files.absent.insert(left_out.source.clone(), left_out);
         process.command = command.split(' ').map(str::to_owned).collect();
         files.is_incomplete = is_incomplete;
         start.unseen = vec!["/volume".to_owned(), "/config.sh".to_owned()];
@@ -182,5 +209,23 @@ mod tests {
         assert_eq!(obstacles("sh tools/start.sh", true), "");
         assert_eq!(obstacles("/volume/start.sh", false), "");
         assert_eq!(obstacles("sh /config.sh", false), "");
+    }
+
+    #[test]
+    fn an_env_file_that_a_container_would_lack_is_an_obstacle() {
+        for command in ["node --env-file=.env a.js", "env-cmd node a.js"] {
+            assert!(obstacles(command, false).contains("needs the env file /.env"));
+            assert_eq!(obstacles(command, true), "");
+        }
+
+        for command in [
+            "node --env-file-if-exists=.env a.js",
+            "node --env-file=service.env a.js",
+            "node --env-file=/volume/.env a.js",
+            "env-cmd --silent node a.js",
+            "dotenv node a.js",
+        ] {
+            assert_eq!(obstacles(command, false), "", "{command}");
+        }
     }
 }

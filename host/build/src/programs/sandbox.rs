@@ -31,6 +31,8 @@ pub(crate) trait Programs {
     fn refuse(&mut self, refusal: Refusal) -> bool;
     fn note(&mut self, _text: &str) {}
     fn miss(&mut self, _path: &str) {}
+    /// Called only for a file that would be missing in Docker too.
+    fn miss_env_file(&mut self, _path: &str) {}
     fn is_done(&self) -> bool {
         false
     }
@@ -267,6 +269,13 @@ impl System for Sandbox<'_> {
 
     fn miss(&mut self, path: &str) {
         self.programs.miss(path);
+    }
+
+    fn miss_env_file(&mut self, path: &str) {
+        let mut left_out = self.files.absent.keys();
+        if !left_out.any(|absent| below(path, absent).is_some()) {
+            self.programs.miss_env_file(path);
+        }
     }
 
     fn step(&mut self) -> bool {

@@ -23,6 +23,7 @@ pub(super) fn find(name: &str) -> Option<Utility> {
 
 fn run(shell: &mut Shell<'_>, tool: Tool, mut args: &[String], place: Place) -> Option<Ran> {
     let (mut files, mut overrides) = (Vec::new(), tool == Tool::EnvCmd);
+    let mut needs_files = tool == Tool::EnvCmd;
     while args.first()?.starts_with('-') {
         match (tool, args.split_off_first()?.as_str()) {
             (_, "--") => break,
@@ -31,7 +32,7 @@ fn run(shell: &mut Shell<'_>, tool: Tool, mut args: &[String], place: Place) -> 
             }
             (Tool::Dotenv, "-o" | "--override") => overrides = true,
             (Tool::EnvCmd, "--no-override") => overrides = false,
-            (Tool::EnvCmd, "--silent") => {}
+            (Tool::EnvCmd, "--silent") => needs_files = false,
             _ => return None,
         }
     }
@@ -43,6 +44,9 @@ fn run(shell: &mut Shell<'_>, tool: Tool, mut args: &[String], place: Place) -> 
     let mut state = shell.state.clone();
     for file in files {
         if node::skip_env_file(shell, file).is_some() {
+            if needs_files {
+                node::require_env_file(shell, file);
+            }
             continue;
         }
 

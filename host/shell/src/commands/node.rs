@@ -92,6 +92,8 @@ pub(super) fn run_with(
                 // The build leaves out the `env_file` of a service, and a preview receives no `.env`.
                 if skip_env_file(shell, file).is_none() {
                     passed.extend(has_sources.then_some(["--env-file", file].map(str::to_owned))?);
+                } else if name == "--env-file" {
+                    require_env_file(shell, file);
                 }
             }
             "--import" | "--loader" | "--experimental-loader" | "--require" | "-r" => {
@@ -229,6 +231,13 @@ pub(super) fn skip_env_file(shell: &mut Shell<'_>, name: &str) -> Option<()> {
             "{name} is not in the image: give its variables to the service, as with 'env_file'"
         ));
     })
+}
+
+/// Only an image with sources can have an env file.
+pub(super) fn require_env_file(shell: &mut Shell<'_>, name: &str) {
+    if has_sources(shell) {
+        shell.system.miss_env_file(&shell.path(name));
+    }
 }
 
 pub(super) fn without<'a>(args: &'a [String], word: &str) -> &'a [String] {
