@@ -71,6 +71,15 @@ def live():
     response = connection.getresponse()
     assert (response.status, response.will_close) == (500, True)
 
+    upload = http.client.HTTPConnection(address, timeout=60)
+    upload.putrequest("POST", "/echo")
+    upload.putheader("Transfer-Encoding", "chunked")
+    upload.endheaders(b"4\r\none\n\r\n")
+    response = upload.getresponse()
+    assert response.read(4) == b"one\n", "the application answers during an upload"
+    upload.send(b"4\r\ntwo\n\r\n0\r\n\r\n")
+    assert response.read() == b"two\n"
+
     streams = [join_chat() for _ in range(200)]
     streams[0].write(b"\x81\x84\0\0\0\0news")
     streams[0].flush()

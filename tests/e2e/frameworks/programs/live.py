@@ -63,7 +63,20 @@ async def chat(socket):
         clients.remove(socket)
 
 
+class Echo:
+    """Returns each part of the body when it arrives."""
+
+    async def __call__(self, scope, receive, send):
+        await send({"type": "http.response.start", "status": 200})
+        has_more = True
+        while has_more:
+            part = await receive()
+            has_more = part.get("more_body", False)
+            await send({"type": "http.response.body", "body": part.get("body", b""), "more_body": has_more})
+
+
 routes = [
+    Route("/echo", Echo()),
     Route("/", lambda request: PlainTextResponse(str(ticks))),
     Route("/fail", lambda request: 1 / 0),
     Route("/query", query),
