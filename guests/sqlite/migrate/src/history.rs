@@ -31,8 +31,6 @@ pub struct History {
 
 pub struct Record {
     pub sha256: String,
-    pub applied_at: String,
-    pub is_of_0_4: bool,
 }
 
 impl History {
@@ -48,10 +46,9 @@ impl History {
         let has = |table: &str, column: &str| columns.iter().any(|row| *row == [table, column]);
 
         let has_current_table = has(TABLE, "applied_by");
-        let own = match (has(TABLE, "name"), has_current_table) {
-            (false, _) => "SELECT 1 WHERE 0".to_owned(),
-            (true, false) => format!("SELECT name, sha256, applied_at, NULL FROM {TABLE}"),
-            (true, true) => format!("SELECT name, sha256, applied_at, applied_by FROM {TABLE}"),
+        let own = match has(TABLE, "name") {
+            false => "SELECT 1 WHERE 0".to_owned(),
+            true => format!("SELECT name, sha256 FROM {TABLE}"),
         };
 
         let mut tables = Vec::from_iter(&TABLES);
@@ -66,13 +63,8 @@ impl History {
             ..Self::default()
         };
         for row in rows(&results[0]) {
-            if let Ok([name, sha256, applied_at, by]) = <[String; 4]>::try_from(row) {
-                let record = Record {
-                    sha256,
-                    applied_at,
-                    is_of_0_4: by.is_empty(),
-                };
-                history.records.insert(name, record);
+            if let Ok([name, sha256]) = <[String; 2]>::try_from(row) {
+                history.records.insert(name, Record { sha256 });
             }
         }
         for (table, result) in tables.into_iter().zip(&results[1..]) {

@@ -81,14 +81,3 @@ impl Marker {
         })
     }
 }
-
-/// Whether the job of 0.4 stopped at this comment.
-pub fn ended_file_in_0_4(comment: &str) -> bool {
-    let is_marked = |marker: &&str| {
-        let start = comment.get(..marker.len());
-        start.is_some_and(|start| start.eq_ignore_ascii_case(marker))
-    };
-    ["-- migrate:down", "-- +goose down", "-- +migrate down"]
-        .iter()
-        .any(is_marked)
-}

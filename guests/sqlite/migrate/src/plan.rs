@@ -1,7 +1,6 @@
 //! Decides which migrations a database needs. Pure, so whatever it refuses is refused before any change.
 
 mod alembic;
-mod warnings;
 
 use crate::history::{History, Record};
 use crate::layout::{Entry, Layout, Tool};
@@ -66,7 +65,9 @@ impl<'l> Plan<'l> {
         }
         planner.check_steps(&plan.steps)?;
 
-        plan.warnings = warnings::of(layout, history);
+        for (path, reason) in &layout.left_out {
+            plan.warnings.push(format!("{path} does not run: {reason}"));
+        }
         plan.warnings.extend(planner.warnings);
         Ok(plan)
     }

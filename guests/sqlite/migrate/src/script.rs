@@ -1,7 +1,7 @@
 //! Splits the text of a migration into statements. Takes out its reverse, and the statements that cannot
 //! run inside its transaction.
 
-use crate::marker::{Marker, Style, ended_file_in_0_4};
+use crate::marker::{Marker, Style};
 use crate::tokens::{begins_with, first_token, is_blank, is_inside_trigger};
 
 const STATEMENTS_MAX: usize = 65_536;
@@ -26,8 +26,6 @@ pub struct Script {
     pub(crate) revisions: Vec<Revision>,
     /// Why it must not run. It begins with the number of a line.
     pub(crate) objection: Option<String>,
-    /// Whether the job of 0.4 ran other statements of this text.
-    pub(crate) differed_in_0_4: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -56,7 +54,6 @@ struct Parser<'a> {
     first_line: usize,
     depth: isize,
     is_in_reverse: bool,
-    is_after_end_of_0_4: bool,
     /// The line of a comment that may be the heading of the reverse.
     doubtful_line: Option<usize>,
     has_dropped_table: bool,
@@ -82,7 +79,6 @@ impl Script {
                 && (is_line_start || !is_prose(&marker))
             {
                 parser.mark(marker, line)?;
-                parser.is_after_end_of_0_4 |= ended_file_in_0_4(token);
             }
 
             position += token.len();
@@ -184,7 +180,6 @@ impl<'a> Parser<'a> {
         if tokens.is_empty() || begins(&["BEGIN"]) || begins(&["COMMIT"]) || begins(&["END"]) {
             return Ok(());
         }
-        self.script.differed_in_0_4 |= self.is_in_reverse != self.is_after_end_of_0_4;
         if self.is_in_reverse {
             return Ok(());
         }

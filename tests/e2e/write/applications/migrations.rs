@@ -82,7 +82,6 @@ fn a_database_that_0_4_has_migrated_goes_on() {
     shop.write("plain/11_more.sql", "INSERT INTO runs VALUES ('11');");
     let output = shop.ok(job(&shop, "plain"));
     assert_contains(&output, "1 applied, 5 already applied");
-    assert_contains(&output, "warning: minicloud 0.4 has run 3_notes_down.sql");
     assert_eq!(
         shop.ok("sql db 'SELECT group_concat(file) AS files FROM runs'"),
         "files\n1,2,3,3 down,4,4 down,10,11\n"

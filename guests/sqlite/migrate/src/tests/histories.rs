@@ -260,27 +260,12 @@ fn after_0_4(name: &str, new: &str) -> (String, String) {
 }
 
 #[test]
-fn the_job_goes_on_where_0_4_has_stopped_and_names_its_mistakes() {
+fn the_job_goes_on_where_0_4_has_stopped() {
     let (runs, log) = after_0_4("plain", "11_new.sql");
     assert_eq!(runs, "1 2 3 3 down 4 4 down 10 new");
-    assert!(
-        log.contains("0.4 has run 3_notes_down.sql, which undoes"),
-        "{log}"
-    );
-    assert!(
-        log.contains("0.4 has run the wrong parts of 4_parts.sql"),
-        "{log}"
-    );
-    assert_eq!(log.matches("warning").count(), 2, "{log}");
+    assert!(!log.contains("warning"), "{log}");
 
     let (runs, log) = after_0_4("flyway", "V3__new.sql");
     assert_eq!(runs, "R U1 V1 V2.1 V2 after new");
-    assert!(
-        log.contains("0.4 has run U1__first.sql, which undoes"),
-        "{log}"
-    );
-    assert!(
-        log.contains("0.4 has run V2.1__correction.sql before V2__second.sql"),
-        "{log}"
-    );
+    assert!(!log.contains("warning"), "{log}");
 }
