@@ -1,8 +1,8 @@
 //! Makes the image of a static site: the server of the image `static`, the public files of a folder, and
 //! compressed copies of them.
+mod ambiguous;
 mod compressed;
 mod server;
-mod v0_4;
 
 use std::fs;
 use std::path::Path;
@@ -134,7 +134,7 @@ fn public_files(site: &Path, private: &Private, job: &Job) -> anyhow::Result<Fil
             index.display()
         );
     }
-    v0_4::check(site, &own, &files)?;
+    ambiguous::check(site, &own, &files)?;
     check_has_no_server(&files, site, private)?;
     Ok(files)
 }

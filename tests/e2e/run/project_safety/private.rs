@@ -114,8 +114,11 @@ fn dockerignore_has_the_rules_of_docker_but_publishes_nothing_by_surprise() {
             Ok("css/a.css index.html js/vendor/a.js"),
         ),
         ("**/vendor\n**/*.map", Ok("css/a.css index.html")),
-        ("vendor", Err("left out js/vendor/a.js because of 'vendor'")),
-        ("*\n!index.html\n!css\n*.map", Err("left out css/a.map")),
+        (
+            "vendor",
+            Err("'vendor' looks as if it leaves out js/vendor/a.js"),
+        ),
+        ("*\n!index.html\n!css\n*.map", Err("leaves out css/a.map")),
         ("a\n[", Err(".dockerignore:2: invalid pattern")),
     ] {
         desk.write(".dockerignore", lines);

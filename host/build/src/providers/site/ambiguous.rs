@@ -1,5 +1,5 @@
-//! Version 0.4 read the `.dockerignore` of a site like a `.gitignore`, whose patterns match at every depth. A file
-//! that it left out for this reason may be private, so the user decides about it.
+//! A pattern such as `*.md` in a `.dockerignore` matches only at the top, but people often mean every depth, as in a
+//! `.gitignore`. A site would then publish a file that may be private, so the user decides about it.
 use std::path::Path;
 
 use anyhow::bail;
@@ -9,7 +9,7 @@ use minicloud_node_base::text_file;
 use crate::dockerignore::{Dockerignore, FILE, Rule};
 use crate::folder::Files;
 
-/// Fails if version 0.4 left out one of `files`, unless an exception in `list` clearly means it.
+/// Fails if the rules of Git would leave out one of `files`, unless an exception in `list` clearly means it.
 pub(super) fn check(site: &Path, list: &Dockerignore, files: &Files) -> anyhow::Result<()> {
     let list_path = site.join(FILE);
     let Ok(text) = text_file::read(&list_path) else {
@@ -49,7 +49,7 @@ pub(super) fn check(site: &Path, list: &Dockerignore, files: &Files) -> anyhow::
         false => format!("write '**/{pattern}' to keep it out, or '/{pattern}' to publish it"),
     };
     bail!(
-        "{}: version 0.4 left out {path}{more} because of '{pattern}', but Docker's rules would publish it: {advice}",
+        "{}: '{pattern}' looks as if it leaves out {path}{more}, but Docker's rules would publish it: {advice}",
         list_path.display()
     )
 }
@@ -57,7 +57,6 @@ pub(super) fn check(site: &Path, list: &Dockerignore, files: &Files) -> anyhow::
 fn as_gitignore<'a>(lines: impl IntoIterator<Item = &'a str>) -> Gitignore {
     let mut builder = GitignoreBuilder::new("");
     for line in lines {
-        // With an invalid line, version 0.4 built nothing.
         builder.add_line(None, line.trim_start_matches("./")).ok();
     }
     builder.build().unwrap_or_else(|_| Gitignore::empty())
