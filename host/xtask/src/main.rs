@@ -29,8 +29,10 @@ const HELP: &str = "usage: cargo xtask COMMAND
   demo [ARGS]     build what DockerCoins needs, and run 'minicloud demo ARGS'
   build           build all of minicloud, without optimisation
   check           check format and lints, and test the packages that changed
-  test [--full]   check format and lints, and run the tests; --full also runs those that take
-                  long or need an idle machine
+  test [--full]   check format and lints, and run the tests; --full also runs all parts
+  test --part NAME [FILTER...]
+                  run one part of the slow tests: python, languages, templates, upgrade, faults, install,
+                  load, platforms, models or checks
   test --program FILE
                   run the tests on clusters with another binary
   test TARGET [FILTER...]

@@ -1,8 +1,8 @@
 //! `cargo xtask test`: checks formatting and lints, and runs all tests, from unit tests to browser
 //! tests.
-mod full;
 mod installed;
-mod lanes;
+mod parts;
+mod slow;
 
 use std::num::NonZero;
 use std::path::Path;
@@ -40,22 +40,26 @@ const COMPUTING: [&str; 3] = ["sim", "properties", "minicloud_node_volumes"];
 const GUESTS: [&str; 3] = ["--all-targets", "--target-dir", "target"];
 
 pub(crate) fn test(args: &[String]) -> anyhow::Result<()> {
-    let run_tests = match args.iter().map(String::as_str).collect::<Vec<_>>()[..] {
-        [] => ordinary,
-        ["--full"] => full::test,
-        ["--program", program] => return with_program(&std::path::absolute(program)?),
-        [target, ref options @ ..] if !target.starts_with('-') => return some(target, options),
-        _ => bail!("usage: cargo xtask test [--full | --program FILE | TARGET [FILTER...]]"),
-    };
-    let packages = MissingPackages::find()?;
-    Report::of(|report| run_tests(report, packages))
+    match args.iter().map(String::as_str).collect::<Vec<_>>()[..] {
+        [] => {
+            let packages = MissingPackages::find()?;
+            Report::of(|report| ordinary(report, packages))
+        }
+        ["--full"] => slow::full(),
+        ["--part", name, ref filters @ ..] => slow::one_part(name, filters),
+        ["--program", program] => with_program(&std::path::absolute(program)?),
+        [target, ref options @ ..] if !target.starts_with('-') => some(target, options),
+        _ => bail!(
+            "usage: cargo xtask test [--full | --part NAME [FILTER...] | --program FILE | TARGET [FILTER...]]"
+        ),
+    }
 }
 
 fn ordinary(report: &Report, packages: MissingPackages) -> anyhow::Result<()> {
     let programs = prepare(report, packages)?;
     let in_foreground = || {
         in_one_process(report, &programs)?;
-        on_clusters(report, end_to_end(&programs)?, &[])
+        on_clusters(report, end_to_end(&programs)?)
     };
     beside(in_foreground, || compute(report, &programs, &[]))
 }
@@ -67,7 +71,7 @@ pub(crate) fn with_program(program: &Path) -> anyhow::Result<()> {
         let programs = beside(|| build(report), || install(report, packages))?;
         let mut clusters = end_to_end(&programs)?.clone();
         clusters.set_variable(PROGRAM_VARIABLE, program);
-        on_clusters(report, &clusters, &[])
+        on_clusters(report, &clusters)
     })
 }
 
@@ -198,10 +202,10 @@ fn in_real_time(report: &Report, programs: &[TestProgram]) -> anyhow::Result<()>
     )
 }
 
-fn on_clusters(report: &Report, program: &TestProgram, skipped: &[&str]) -> anyhow::Result<()> {
+fn on_clusters(report: &Report, program: &TestProgram) -> anyhow::Result<()> {
     let threads = threads_option();
     let mut options = vec![threads.as_str()];
-    for name in skipped.iter().chain(&TIMED) {
+    for name in TIMED {
         let exists = !program.list(&[name])?.is_empty();
         ensure!(
             exists,
