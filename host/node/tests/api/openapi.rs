@@ -158,7 +158,9 @@ async fn the_document_describes_every_route_and_type() {
     );
 
     let described = operations_of_document(&document);
-    let called = operations_of_client();
+    let mut called = operations_of_client();
+    // `/v1/settings` has all of its fields, but programs of users call it.
+    called.insert("POST /v1/update".to_owned());
     let not_called: Vec<_> = described.difference(&called).collect();
     assert!(
         not_called.is_empty(),
@@ -191,6 +193,42 @@ async fn the_document_describes_every_route_and_type() {
     }
 
     world.end().await;
+}
+
+/// The fields of an object, with those of the schemas that it includes.
+fn fields(document: &Value, schema: &Value) -> BTreeSet<String> {
+    if let Some(reference) = schema["$ref"].as_str() {
+        return fields(document, document.pointer(&reference[1..]).unwrap());
+    }
+    let own = schema["properties"].as_object().into_iter().flatten();
+    let included = schema["allOf"].as_array().into_iter().flatten();
+    let included = included.flat_map(|part| fields(document, part));
+    own.map(|(name, _)| name.clone()).chain(included).collect()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_released_routes_and_fields_remain() {
+    let world = TestNode::new().await;
+    let document: Value = serde_json::from_str(&ask(&world, "GET", "/openapi.json").await).unwrap();
+    world.end().await;
+
+    let (routes, mut missing) = (operations_of_document(&document), Vec::new());
+    for line in include_str!("promised.txt")
+        .lines()
+        .filter(|line| !line.starts_with('#'))
+    {
+        match line.split_once(": ") {
+            Some((name, promised)) => {
+                let present = fields(&document, &document["components"]["schemas"][name]);
+                let gone = promised
+                    .split(' ')
+                    .filter(|field| !present.contains(*field));
+                missing.extend(gone.map(|field| format!("{name}.{field}")));
+            }
+            None => missing.extend((!routes.contains(line)).then(|| line.to_owned())),
+        }
+    }
+    assert!(missing.is_empty(), "users' programs need {missing:?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
