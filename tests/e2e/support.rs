@@ -418,3 +418,9 @@ pub(crate) fn quote(value: impl AsRef<OsStr>) -> String {
         .expect("the value has no NUL byte")
         .into_owned()
 }
+
+pub(crate) fn in_repository(path: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join("../..")
+        .join(path)
+}

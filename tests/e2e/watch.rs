@@ -65,9 +65,3 @@ pub(crate) fn create(node: &Node, name: &str, flags: &str, component: &str) {
         "service create -q {monitor} --name {name} {flags} {image} {arguments}"
     ));
 }
-
-pub(crate) fn in_repository(path: &str) -> std::path::PathBuf {
-    std::path::Path::new(env!("CARGO_MANIFEST_DIR"))
-        .join("../..")
-        .join(path)
-}

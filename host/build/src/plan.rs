@@ -152,7 +152,7 @@ impl fmt::Display for Plan {
         }
 
         let mut defaults = self.defaults.clone();
-        defaults.take_health();
+        defaults.health = None;
         let defaults = serde_json::to_value(defaults).unwrap_or_default();
         for (name, value) in defaults.as_object().into_iter().flatten() {
             writeln!(f, "default:   {name} = {value}")?;

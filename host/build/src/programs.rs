@@ -32,7 +32,6 @@ pub(crate) fn image(
         files.insert(MODES_FILE.to_owned(), String::from_iter(entries).into());
     }
 
-    // With this, a node of version 0.4 calls `prepare`, which explains that the node is too old.
     append_reuse(&mut interpreter);
     append_root(&mut interpreter, &files).map_err(|reason| anyhow!("invalid image: {reason}"))?;
     size::check(interpreter.len(), &files)?;

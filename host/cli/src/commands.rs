@@ -46,8 +46,8 @@ use std::path::PathBuf;
 use clap::{CommandFactory, Parser, Subcommand};
 use clap_complete::Shell;
 
-use crate::local_node::connect;
 use crate::local_node::data_dir::Choice;
+use crate::local_node::{connect, data_dir};
 use crate::remote;
 use crate::remote::context::LOCAL;
 use crate::runtime::block_on;
@@ -339,7 +339,7 @@ impl Cli {
         if let Some(name) = self.chosen_context()? {
             remote::choose(&name)?;
         }
-        let choice = Choice::new(self.data_dir.or_else(data_dir_from_env));
+        let choice = Choice::new(self.data_dir.or_else(data_dir::from_env));
 
         match self.command {
             Command::Init(init) => init.run(&choice),
@@ -483,17 +483,10 @@ impl Cli {
             | Command::HashPassword(_)
             | Command::Completion { .. } => Ok(None),
             _ if self.context.is_some() || self.data_dir.is_some() => Ok(flag),
-            _ if data_dir_from_env().is_some() => Ok(None),
+            _ if data_dir::from_env().is_some() => Ok(None),
             _ => remote::context::current(),
         }
     }
-}
-
-/// The data directory from the environment. An empty variable counts as unset.
-fn data_dir_from_env() -> Option<PathBuf> {
-    std::env::var_os("MINICLOUD_DATA_DIR")
-        .filter(|folder| !folder.is_empty())
-        .map(PathBuf::from)
 }
 
 fn completion(shell: Shell) -> anyhow::Result<()> {

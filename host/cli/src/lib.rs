@@ -48,6 +48,8 @@ pub fn main() -> ExitCode {
     let words: Vec<_> = std::env::args_os().collect();
     let outcome = match local_node::run_hidden(&words) {
         Some(outcome) => outcome,
+        #[cfg(has_node)]
+        None if let Err(error) = local_node::newer::pass_on(&words) => Err(error),
         None => match usage::parse(&words) {
             Ok(cli) => cli.run().map(|()| ExitCode::SUCCESS),
             Err(message) => return message.print(),
@@ -55,6 +57,8 @@ pub fn main() -> ExitCode {
     };
 
     let outcome = outcome.map_err(remote::explain);
+    #[cfg(has_node)]
+    let outcome = outcome.map_err(local_node::newer::explain);
     remote::close();
     outcome.unwrap_or_else(|error| report(&error))
 }

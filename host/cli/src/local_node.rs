@@ -13,6 +13,8 @@ pub(crate) mod launch;
 #[cfg(has_node)]
 pub(crate) mod leftovers;
 #[cfg(has_node)]
+pub(crate) mod newer;
+#[cfg(has_node)]
 pub(crate) mod not_running;
 #[cfg(has_node)]
 mod of_project;

@@ -3,7 +3,6 @@
 //! The task is a job that is never restarted, so `service ls` and `service ps` show it too.
 mod console;
 mod foreground;
-mod old_cluster;
 mod outcome;
 mod password;
 
@@ -70,8 +69,8 @@ impl OneOff {
         } = self;
 
         // After a signal, the service may exist already, so the answer is still needed.
-        let mut creating = pin!(old_cluster::create(client, service, input));
-        let ((created, connection), signal) = tokio::select! {
+        let mut creating = pin!(client.create_service(&service));
+        let (created, signal) = tokio::select! {
             created = &mut creating => (created?, None),
             code = signals.next() => match timeout(ANSWER_WAIT_AFTER_SIGNAL, creating).await {
                 Ok(created) => (created?, Some(code)),
@@ -89,7 +88,7 @@ impl OneOff {
 
         let name = &created.name;
         let (result, patience) =
-            foreground::attach(client, name, connection, escaping, &mut signals, signal).await;
+            foreground::attach(client, name, input, escaping, &mut signals, signal).await;
         if afterwards == Afterwards::Keep {
             return result;
         }

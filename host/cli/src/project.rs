@@ -3,7 +3,6 @@
 //! The package `minicloud-compose` translates the file. `compose` and `stack` call this module.
 pub(crate) mod builds;
 pub(crate) mod check;
-mod compression;
 pub(crate) mod data;
 pub(crate) mod declare;
 pub(crate) mod deployment;

@@ -63,7 +63,7 @@ impl Remote {
         Ok(false)
     }
 
-    /// Adds the public addresses of a manager to the context. Managers before 0.5 do not report them.
+    /// Adds the public addresses of a manager to the context.
     pub(crate) fn remember(&self, addresses: &[String]) {
         let mut all = self.connection.context().public_addresses;
         all.retain(|known| !addresses.contains(known));

@@ -12,7 +12,6 @@ mod files;
 mod images;
 mod lines;
 mod monitoring;
-mod old_node;
 mod operation;
 mod previews;
 mod sso;
@@ -104,12 +103,6 @@ impl Client {
             .await
     }
 
-    pub async fn update_cluster(&self, change: &UpdateCluster) -> Result<Changed> {
-        self.send(Method::POST, "/v1/update", change).await
-    }
-
-    /// Like [`Client::update_cluster`], with the settings of version 0.4. An older node changes nothing, and
-    /// the error has the kind [`ErrorKind::NotFound`].
     pub async fn update_settings(&self, change: &UpdateSettings) -> Result<Changed> {
         self.send(Method::POST, "/v1/settings", change).await
     }
@@ -118,8 +111,6 @@ impl Client {
     pub async fn leave(&self, force: bool) -> Result<Left> {
         self.send(Method::POST, &format!("/v1/leave?force={force}"), &())
             .await
-            // Version 0.2 answers with `null`.
-            .map(|left: Option<Left>| left.unwrap_or_default())
     }
 
     /// Stops the node gracefully. The call returns before the node has stopped.
@@ -187,15 +178,11 @@ impl Client {
     }
 
     pub async fn create_service(&self, service: &CreateService) -> Result<Created> {
-        self.check_node_knows(&service.change.settings).await?;
-        self.check_node_knows_mounts(&service.mounts).await?;
         self.send(Method::POST, "/v1/services", service).await
     }
 
     /// Creates the service, or updates it if it differs from the description.
     pub async fn declare_service(&self, service: &CreateService) -> Result<Declared> {
-        self.check_node_knows(&service.change.settings).await?;
-        self.check_node_knows_mounts(&service.mounts).await?;
         self.send(Method::POST, "/v1/services/declare", service)
             .await
     }
@@ -203,8 +190,6 @@ impl Client {
     /// Checks whether the service could be created, without creating it. Its networks, secrets and
     /// configs do not have to exist yet.
     pub async fn check_service(&self, service: &CreateService) -> Result<Checked> {
-        self.check_node_knows(&service.change.settings).await?;
-        self.check_node_knows_mounts(&service.mounts).await?;
         self.send(Method::POST, "/v1/services/check", service).await
     }
 
@@ -214,8 +199,6 @@ impl Client {
     }
 
     pub async fn update_service(&self, service: &str, update: &UpdateService) -> Result<Changed> {
-        self.check_node_knows(&update.change.settings).await?;
-        self.check_node_knows_mounts(&update.mounts_add).await?;
         self.send(
             Method::POST,
             &format!("/v1/services/{}/update", segment(service)),
@@ -335,7 +318,6 @@ impl Client {
 
     /// Opens a raw stream to the HTTP port of a task of a service.
     pub async fn connect_to_service(&self, service: &str) -> Result<NetworkStream> {
-        self.check_version("connections to services").await?;
         self.upgrade(&format!("/v1/services/{}/connect", segment(service)))
             .await
     }

@@ -34,6 +34,6 @@ pub trait Connector: Debug + Send + Sync {
 
     fn learn_managers(&self, managers: Vec<SocketAddr>);
 
-    /// Gets the content of [`PUBLIC_ADDRESSES_HEADER`]. Managers before 0.5 do not send it.
+    /// Gets the content of [`PUBLIC_ADDRESSES_HEADER`].
     fn learn_public_addresses(&self, _addresses: Vec<String>) {}
 }

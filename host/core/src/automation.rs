@@ -54,7 +54,7 @@ pub struct Rebalancing {
     pub delay_ms: Option<u64>,
 }
 
-/// The commands of this module. They need the cluster version 0.4.
+/// The commands of this module.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum AutomationCommand {
     /// A decision of the autoscaler. It is rejected unless the service still has `replicas`.
@@ -93,7 +93,6 @@ pub enum AutomationCommand {
         version: Index,
         outcome: BackupOutcome,
     },
-    /// This one and the next need the cluster version 0.5.
     Deploy(Box<DeploymentCommand>),
     Preview(Box<PreviewCommand>),
 }

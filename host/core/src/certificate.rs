@@ -43,7 +43,7 @@ pub struct Certificate {
     pub challenge_kind: ChallengeKind,
     pub failure: Option<Failure>,
     pub version: Index,
-    /// `None` until the ACME server was asked about `issued`, and before the cluster version 0.4.
+    /// `None` until the ACME server was asked about `issued`.
     #[serde(default)]
     pub renewal: Option<Renewal>,
 }

@@ -69,7 +69,7 @@ pub enum Command {
     UpdateEgress(EgressChange),
     /// Changes which nodes answer for HTTP routes, and on which ports.
     UpdateHttps(HttpsChange),
-    /// Changes the proxies and the rate limit of HTTP routes. It needs the cluster version 0.4.
+    /// Changes the proxies and the rate limit of HTTP routes.
     UpdateRouteClients(RouteClientsChange),
     /// Changes a certificate for routes, or how the cluster orders them.
     ChangeCertificate(Box<CertificateChange>),
@@ -77,7 +77,7 @@ pub enum Command {
     ChangeAccess(Box<AccessCommand>),
     /// Changes the settings for monitoring, or a session of the dashboard.
     ChangeMonitoring(Box<MonitoringCommand>),
-    /// Begins an upgrade, or records its progress. It needs the cluster version 0.4.
+    /// Begins an upgrade, or records its progress.
     SetUpgrade(Box<Upgrade>),
     /// Adds a node. Its id is the index of this entry.
     AddNode {

@@ -37,7 +37,7 @@ pub enum DiskFault {
     Broken,
 }
 
-/// The commands for the copies and the data of volumes. They need the cluster version 0.4.
+/// The commands for the copies and the data of volumes.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum CopiesCommand {
     Configure {
@@ -70,7 +70,6 @@ pub enum CopiesCommand {
         backup: Option<Arc<ContinuousBackup>>,
     },
 
-    // These need the cluster version 0.5.
     /// Removes a volume, but keeps its data for the time that the cluster has set.
     Delete {
         volume: VolumeId,

@@ -13,7 +13,7 @@
 //! therefore always says which services have changed, and any leader can continue from it. The leader only judges
 //! whether a group has arrived. Its commands name the revision that it has judged, so a late one has no effect.
 //!
-//! `state/deployment.rs` applies the commands. They need the cluster version 0.5.
+//! `state/deployment.rs` applies the commands.
 mod step;
 
 use serde::{Deserialize, Serialize};

@@ -55,7 +55,6 @@ pub struct Alert {
     pub name: String,
 }
 
-/// These commands need the cluster version 0.4.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum MonitoringCommand {
     Configure(MonitoringChange),

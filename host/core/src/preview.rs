@@ -12,7 +12,7 @@
 //! The services of the branch exist only in `Open`. Before that, the volumes can hold data that is not scrubbed, and only
 //! the owners of the original have access.
 //!
-//! `state/preview.rs` applies the commands, which need the cluster version 0.5. `state/preview/confinement.rs` has the
+//! `state/preview.rs` applies the commands. `state/preview/confinement.rs` has the
 //! rules for services.
 mod settings;
 

@@ -6,11 +6,15 @@
 //! until every manager runs a program that supports them. Then the leader raises the cluster
 //! version with an entry of the log.
 //!
-//! `apply` compares `ClusterState::cluster_version` with the constants below. A constant and its
-//! old rule can be removed when clusters below that version can no longer be upgraded.
+//! Only the previous release can share a cluster with this program. A cluster of an older one is stopped and started with
+//! this program, and changes nothing until its version has risen. Its log is still replayed with the rules of its time,
+//! which `state/rules.rs` lists.
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
+
+/// What to do about a cluster that is older than [`ClusterVersion::PREVIOUS`].
+pub const UPGRADE_ALL: &str = "stop all nodes, and start them with the new binary";
 
 /// The major and minor version of the oldest program that can manage the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -22,26 +26,13 @@ pub struct ClusterVersion {
 impl ClusterVersion {
     /// The last version that did not write the cluster version to the log.
     pub const V0_2: ClusterVersion = ClusterVersion { major: 0, minor: 2 };
-    /// From this version on, a failed update returns a service to the spec before all failed
-    /// updates, with the current number of replicas. Tasks share the template of their service. The
-    /// tasks of a removed service are removed even if their node is down. A node has the version of
-    /// its role. Volumes have a size limit, tasks count their lost nodes, and a task can have a console.
-    /// Services and the cluster have egress rules, and the network `egress` is removed.
-    /// Services have HTTP routes, and the cluster has certificates for them.
     pub const V0_3: ClusterVersion = ClusterVersion { major: 0, minor: 3 };
-    /// From this version on, names, aliases and hostnames can have dots. The cluster has settings for
-    /// the clients of routes, and certificates have the time of renewal that their ACME server suggests.
-    /// Templates have `TaskSettings`. Volumes have copies, and move with their tasks. Routes have rules.
-    /// The cluster has users, an audit log and the progress of an upgrade. It has settings for monitoring, and
-    /// sessions of the dashboard. Services have `Automation`, and tasks can move to even out the load.
     pub const V0_4: ClusterVersion = ClusterVersion { major: 0, minor: 4 };
-    /// From this version on, the copies of a volume have a history, and a copy can become a snapshot.
-    /// The data of a removed volume is kept for a while.
-    /// A record says to which stack an object belongs. The cluster has deployments, previews and single sign-on.
     pub const V0_5: ClusterVersion = ClusterVersion { major: 0, minor: 5 };
-    /// The version in development.
     pub const V0_6: ClusterVersion = ClusterVersion { major: 0, minor: 6 };
 
+    /// The oldest version whose nodes and command lines work with this program.
+    pub const PREVIOUS: ClusterVersion = ClusterVersion::V0_5;
     /// The highest cluster version that this program supports.
     pub const CURRENT: ClusterVersion = ClusterVersion::V0_6;
 
@@ -53,6 +44,19 @@ impl ClusterVersion {
             _ => None,
         }
     }
+}
+
+/// Whether a program of this version is older than [`ClusterVersion::PREVIOUS`].
+pub fn is_too_old(program: &str) -> bool {
+    ClusterVersion::of_program(program).is_some_and(|version| version < ClusterVersion::PREVIOUS)
+}
+
+/// The answer to a node for which [`is_too_old`] holds.
+pub fn refusal_of_old_node() -> String {
+    let (previous, current) = (ClusterVersion::PREVIOUS, ClusterVersion::CURRENT);
+    format!(
+        "this cluster accepts no node older than minicloud {previous}; install {current} on this machine, and start the node with it"
+    )
 }
 
 impl Default for ClusterVersion {

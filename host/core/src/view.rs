@@ -183,12 +183,10 @@ pub struct NodeEndpoint {
     /// Whether the status of the node is ready: it has a session and sends heartbeats.
     pub live: bool,
     /// The addresses of all tasks on the node that have not ended, sorted for each network. Other nodes
-    /// accept them as source addresses. `None` if the leader has version 0.2.
-    #[serde(default)]
-    pub task_addresses: Option<BTreeMap<NetworkId, Vec<Ipv4Addr>>>,
-    /// The public addresses of the node's interfaces. `None` until the cluster version is 0.3.
-    #[serde(default)]
-    pub public_addresses: Option<Vec<IpAddr>>,
+    /// accept them as source addresses.
+    pub task_addresses: BTreeMap<NetworkId, Vec<Ipv4Addr>>,
+    /// The public addresses of the node's interfaces.
+    pub public_addresses: Vec<IpAddr>,
     /// Whether the node answers for HTTP routes.
     #[serde(default)]
     pub answers_routes: bool,

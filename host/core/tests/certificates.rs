@@ -410,14 +410,10 @@ fn the_server_is_asked_again_when_it_wants_and_never_in_a_loop() {
 }
 
 #[test]
-fn what_is_new_in_version_0_4_waits_for_it() {
+fn the_log_of_version_0_3_is_replayed_with_its_rules() {
     let mut world = World::with_certificate();
     let cluster = world.state.cluster.as_mut().unwrap();
     std::sync::Arc::make_mut(cluster).cluster_version = ClusterVersion::V0_3;
-    assert_eq!(
-        renewal_checks(&world.state, START),
-        RenewalChecks::default()
-    );
 
     let change = RouteClientsChange {
         rate_limit: Some("5/s".parse().unwrap()),

@@ -5,7 +5,6 @@ mod world;
 use std::collections::BTreeMap;
 
 use minicloud_core::http_table::HttpTable;
-use minicloud_core::state::Node;
 use minicloud_core::view;
 
 use world::World;
@@ -124,15 +123,4 @@ fn hosts_do_not_depend_on_paths() {
     run(&mut world, &["create-service any route=*.test/z"]);
     assert!(!table(&world).has_same_hosts(&before));
     assert!(table(&world).has_host("b.test"));
-}
-
-#[test]
-fn a_node_with_version_0_2_does_not_answer_for_routes() {
-    let state = cluster(&["create-service web route=a.test"]).state;
-    let mut node = Node::clone(state.nodes.values().next().unwrap());
-
-    for (version, answers) in [("0.2.0", false), ("0.3.0", true)] {
-        node.description.version = version.to_owned();
-        assert_eq!(state.answers_routes(&node), answers, "{version}");
-    }
 }

@@ -11,6 +11,8 @@ mod autoscaler;
 mod deployment;
 #[path = "operation/lost_disks.rs"]
 mod lost_disks;
+#[path = "operation/old_cluster.rs"]
+mod old_cluster;
 #[path = "operation/ownership.rs"]
 mod ownership;
 #[path = "operation/upgrade.rs"]

@@ -254,6 +254,15 @@ fn tasks_that_an_earlier_version_created_keep_their_templates() {
         .add_nodes(3, None, &NodeDescription::default())
         .expect("nodes can be added");
     let id = create_service(&mut world, spec("worker", 2));
+    let mut changes = world.plan().changes;
+    for change in &mut changes {
+        if let Change::CreateTask(task) = change {
+            task.template = Some(Arc::new(spec("worker", 2).task));
+        }
+    }
+    world
+        .apply(Command::ApplyPlan { changes })
+        .expect("a plan is never rejected");
     world.settle();
     assert!(world.state.templates.is_empty());
 

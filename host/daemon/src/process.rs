@@ -13,6 +13,7 @@ use std::sync::Arc;
 use anyhow::{Context, bail};
 use futures::FutureExt;
 use minicloud_node::node::{Node, NodeOptions, Reopen, Start};
+use minicloud_node::worker::program::Programs;
 use rustix::process::Signal;
 use serde::{Deserialize, Serialize};
 
@@ -192,6 +193,10 @@ fn run_node(request: DaemonRequest, ready: impl FnOnce()) -> anyhow::Result<Stop
 
     runtime.block_on(async {
         tokio::spawn(feed_watchdog());
+        if request.supervised.is_some() {
+            Programs::of(&request.data_dir).check_trial().await?;
+        }
+
         let executor = Arc::new(EngineExecutor::new(&request.data_dir)?);
         let options = NodeOptions {
             data_dir: request.data_dir,

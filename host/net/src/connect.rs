@@ -95,7 +95,7 @@ impl Request<'_> {
             source: self.source,
             destination: SocketAddr::new(ip.into(), self.port),
             task,
-            capacity_bytes: Some(self.capacity_bytes),
+            capacity_bytes: self.capacity_bytes,
             first_bytes: self.first.len(),
             routed: self.routed,
         }
@@ -106,7 +106,7 @@ impl Switch {
     /// Accepts a stream from another node. One end is queued at the listener of the target. The
     /// other end is returned, and the caller copies its bytes to and from the other node.
     pub fn deliver(&self, header: StreamHeader) -> Result<Connection, NetError> {
-        let offered = header.capacity_bytes.unwrap_or(limits::PIPE_BYTES_DEFAULT);
+        let offered = header.capacity_bytes;
         match self.open_at_task(header, offered.max(limits::PIPE_BYTES_MIN), &[], None) {
             Err(NetError::WouldBlock) => Err(NetError::Refused),
             result => result,

@@ -22,10 +22,8 @@ pub struct StreamHeader {
     /// The address that the target sees as its own.
     pub destination: SocketAddr,
     pub task: TaskId,
-    /// The maximum number of unread bytes in each direction. The target can choose a lower one. Nodes
-    /// with version 0.2 send none.
-    #[serde(default)]
-    pub capacity_bytes: Option<usize>,
+    /// The maximum number of unread bytes in each direction. The target can choose a lower one.
+    pub capacity_bytes: usize,
     /// The number of bytes of the stream that are sent together with this header.
     #[serde(default)]
     pub first_bytes: usize,
@@ -62,7 +60,7 @@ pub enum Passage {
     /// the receiving node.
     Outward(UdpPortId),
     /// Reports that no socket is bound to the source address, like "port unreachable" of ICMP. It
-    /// has no payload. Nodes with version 0.2 cannot decode it and drop it.
+    /// has no payload.
     Refusal,
 }
 

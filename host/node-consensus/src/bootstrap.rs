@@ -7,6 +7,7 @@
 //! 0. the membership, which contains only this node
 //! 1. the record of this node, whose id is the index of this entry
 //! 2. the record of the cluster
+//! 3. the current cluster version
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::path::Path;
@@ -15,6 +16,7 @@ use ipnet::Ipv4Net;
 use minicloud_core::command::{Command, NewCluster, Request};
 use minicloud_core::id::{ClusterId, Index, NetworkId, NodeId, RANDOM_ID_END};
 use minicloud_core::state::{Availability, Role};
+use minicloud_core::version::ClusterVersion;
 use minicloud_node_base::env::Env;
 use minicloud_node_transport::identity::{Authority, Identity, IdentityError, NodeKey, Subject};
 use openraft::EntryPayload;
@@ -109,6 +111,9 @@ pub(crate) fn entries(env: &Env, options: &ClusterOptions, cluster: NewCluster) 
         EntryPayload::Membership(membership),
         request(add_node),
         request(Command::CreateCluster(cluster)),
+        request(Command::RaiseClusterVersion {
+            version: ClusterVersion::CURRENT,
+        }),
     ];
 
     let term = leader_term();

@@ -358,7 +358,7 @@ async fn watch_state(peers: Peers, machine: WeakMachine, mut changes: watch::Rec
     }
 }
 
-/// Until the cluster has version 0.5, a manager can return to an older program.
+/// Until an old cluster has risen to version 0.5, a manager can return to a program that knows no journal.
 async fn start_journal(
     start: impl FnOnce(),
     machine: WeakMachine,

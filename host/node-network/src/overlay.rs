@@ -1,8 +1,7 @@
 //! The overlay network: connections and datagrams between tasks on different nodes.
 //!
 //! Each connection uses one QUIC stream. The stream starts with a header and a reply. Then it carries
-//! the data of both directions, with half-close and reset as in TCP (see `relay`). Nodes with version
-//! 0.2 send and expect the data without messages around it (see [`pump`]).
+//! the data of both directions, with half-close and reset as in TCP (see `relay`).
 //!
 //! The switch of the node that opens the connection chooses the task. The switch of the receiving
 //! node adds the connection to the queue of the listener, or refuses it.
@@ -39,7 +38,6 @@ use tracing::debug;
 
 use crate::limits::{DATAGRAMS_UNVERIFIED_MAX, LARGE_DATAGRAMS_MAX};
 pub use datagrams::LargeDatagrams;
-use pump::pump;
 use relay::{FirstBytes, relay};
 use reply::Reply;
 use source::Source;
@@ -128,11 +126,6 @@ async fn open(
             tokio::spawn(relay(stream, far, FirstBytes::Sent(first.len())));
             Ok(near)
         }
-        Reply::AcceptedWithoutCredit => {
-            let (near, far) = Connection::pair(source, destination);
-            tokio::spawn(pump(stream, far));
-            Ok(near)
-        }
         Reply::Refused => Err(NetError::Refused),
         Reply::Unreachable => Err(NetError::Unreachable),
     }
@@ -170,10 +163,9 @@ impl OverlayService {
 impl StreamService for OverlayService {
     async fn serve(&self, peer: Peer, mut stream: BoxStream) {
         match self.receive(peer.node, &mut stream).await {
-            Ok(Some((header, connection))) if header.capacity_bytes.is_some() => {
+            Ok(Some((header, connection))) => {
                 relay(stream, connection, FirstBytes::Expected(header.first_bytes)).await;
             }
-            Ok(Some((_, connection))) => pump(stream, connection).await,
             Ok(None) => drop(stream.shutdown().await),
             Err(error) => debug!(node = %peer.node, %error, "invalid header of an overlay stream"),
         }
@@ -200,7 +192,6 @@ impl OverlayService {
         };
 
         let reply = match &delivered {
-            Ok(_) if header.capacity_bytes.is_none() => Reply::AcceptedWithoutCredit,
             Ok(connection) => Reply::Accepted {
                 capacity_bytes: connection.writer.capacity_bytes(),
             },

@@ -88,13 +88,13 @@ pub(crate) fn view(routes: &Routes) -> Arc<NodeView> {
     let mut nodes = imbl::OrdMap::new();
     for (id, addresses) in by_node {
         let node = NodeEndpoint {
-            public_addresses: None,
+            public_addresses: Vec::new(),
             id,
             hostname: id.to_string(),
             role: Role::Worker,
             address: at(Ipv4Addr::new(192, 0, 2, id.0 as u8), 2377),
             live: true,
-            task_addresses: Some(addresses),
+            task_addresses: addresses,
             answers_routes: true,
             is_drained: false,
             copies_modes: false,

@@ -65,8 +65,6 @@ pub enum StreamKind {
     SealKey = 10,
     /// The secrets and configs of a node's tasks.
     File = 11,
-    /// The data of a volume, for a backup.
-    Volume = 12,
     /// The standard streams of a task, for `minicloud run`.
     Console = 13,
     /// The certificates of HTTP routes, with their private keys.
@@ -96,7 +94,7 @@ pub enum StreamKind {
 }
 
 impl StreamKind {
-    pub const ALL: [StreamKind; 25] = [
+    pub const ALL: [StreamKind; 24] = [
         StreamKind::Raft,
         StreamKind::Dispatcher,
         StreamKind::Forward,
@@ -108,7 +106,6 @@ impl StreamKind {
         StreamKind::Datagram,
         StreamKind::SealKey,
         StreamKind::File,
-        StreamKind::Volume,
         StreamKind::Console,
         StreamKind::Certificate,
         StreamKind::Https,
@@ -144,7 +141,6 @@ impl StreamKind {
             | StreamKind::Blob
             | StreamKind::File
             | StreamKind::Certificate
-            | StreamKind::Volume
             | StreamKind::Copies
             | StreamKind::VolumeWork
             | StreamKind::Bucket

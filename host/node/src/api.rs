@@ -12,7 +12,6 @@ mod backup;
 mod certificate;
 mod change;
 mod checkup;
-mod client_version;
 mod cluster;
 mod connect;
 mod console;

@@ -17,6 +17,7 @@
 pub mod api;
 pub mod backup;
 pub mod manager;
+mod migrate;
 pub mod node;
 pub mod worker;
 

@@ -8,7 +8,6 @@ use minicloud_core::spec::{
     TaskTemplate, UpdateConfig,
 };
 use minicloud_core::state::ClusterState;
-use minicloud_core::version::ClusterVersion;
 
 use super::mode::mode;
 use super::names::{attachments, buckets, check_attachable, references, unused_name};
@@ -33,7 +32,7 @@ pub fn create(
 
     // Nothing replaces a task that runs once, so a failed check would only end it.
     let is_service = !(request.foreground || request.console || mode.is_job());
-    let health = defaults.take_health().filter(|_| is_service);
+    let health = defaults.health.take().filter(|_| is_service);
 
     let template = TaskTemplate::new(image);
     let mounts = mounts(&name, request.mounts, &defaults);
@@ -62,7 +61,7 @@ pub fn create(
                 preferences: preferences(&request.placement_preferences)?,
                 ..Placement::default()
             },
-            egress: egress_default(state),
+            egress: Egress::of([EgressRule::Default]),
             console: request.console,
             ..template
         },
@@ -77,15 +76,6 @@ pub fn create(
     };
     apply(change, &mut spec)?;
     Ok(spec)
-}
-
-/// Until all managers know egress rules, a new service gets none.
-fn egress_default(state: &ClusterState) -> Egress {
-    if state.cluster_version() >= ClusterVersion::V0_3 {
-        Egress::of([EgressRule::Default])
-    } else {
-        Egress::default()
-    }
 }
 
 /// The name of a volume that an image asks for, such as `hub-var-log` for `/var/log` of the service `hub`.

@@ -7,7 +7,6 @@ pub mod authorities;
 mod create;
 mod detached;
 pub mod difference;
-pub mod egress_network;
 mod error;
 mod mode;
 mod names;
@@ -29,7 +28,7 @@ pub use detached::{detached, detached_spec};
 pub use error::SpecError;
 pub use one_off::one_off;
 pub use update::update;
-pub use version::{check_name_version, check_version};
+pub use version::check_version;
 
 /// Returns warnings about a valid spec.
 pub fn warnings(state: &ClusterState, spec: &ServiceSpec) -> Vec<String> {
@@ -62,8 +61,8 @@ pub fn warnings(state: &ClusterState, spec: &ServiceSpec) -> Vec<String> {
 }
 
 /// An update keeps the health check of a service, even if that came from its old image.
-pub fn health_warning(spec: &ServiceSpec, mut of_new_image: ImageDefaults) -> Option<String> {
-    let check = of_new_image.take_health()?;
+pub fn health_warning(spec: &ServiceSpec, of_new_image: ImageDefaults) -> Option<String> {
+    let check = of_new_image.health?;
     (spec.task.health != Some(check) && !spec.mode.is_job()).then(|| {
         format!(
             "service '{}' keeps its health check, not the HEALTHCHECK of the new image: set that with --health-http or --health-tcp",

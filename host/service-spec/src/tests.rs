@@ -131,8 +131,10 @@ fn the_health_check_of_an_image_is_for_services_that_have_not_turned_it_off() {
     let check = minicloud_core::spec::HealthCheck::new(minicloud_core::spec::HealthProbe::Tcp {
         port: 8000,
     });
-    let mut defaults = ImageDefaults::default();
-    defaults.set_health(&check);
+    let defaults = ImageDefaults {
+        health: Some(check.clone()),
+        ..ImageDefaults::default()
+    };
 
     for (request, expected) in [
         (r#"{"image": "web"}"#, Some(check)),
@@ -244,43 +246,16 @@ fn an_update_changes_only_the_given_fields() {
 }
 
 #[test]
-fn dots_in_names_wait_for_the_upgrade_of_all_managers() {
-    let old = ClusterState::default();
-    let named = |name: &str| {
-        let request = CreateService {
-            name: Some(name.into()),
-            ..Default::default()
-        };
-        check_version(&old, &created(request).unwrap())
-    };
-    let advice = "version 0.4 on all managers";
-
-    assert_eq!(named("web"), Ok(()));
-    assert!(format!("{:?}", named("web.v2")).contains(advice));
-    assert_eq!(check_name_version(&old, "data"), Ok(()));
-    assert!(format!("{:?}", check_name_version(&old, "web.data")).contains(advice));
-}
-
-#[test]
-fn settings_wait_for_the_upgrade_of_all_managers() {
+fn only_new_settings_wait_for_the_upgrade_of_all_nodes() {
     let request = r#"{"image": "web", "settings": {"hosts_add": ["db:192.0.2.7"]}}"#;
-    let spec = created(serde_json::from_str(request).unwrap()).unwrap();
-    assert_eq!(
-        check_version(&ClusterState::default(), &spec),
-        Err(SpecError::conflict(
-            "the setting 'hosts' needs version 0.4 on all managers; upgrade them first"
-        ))
-    );
-}
+    let mut spec = created(serde_json::from_str(request).unwrap()).unwrap();
+    assert_eq!(check_version(&ClusterState::default(), &spec), Ok(()));
 
-#[test]
-fn compression_waits_for_the_upgrade_of_all_nodes() {
-    let request = r#"{"image": "web", "routes": ["shop.test,compress=gzip"]}"#;
-    let spec = created(serde_json::from_str(request).unwrap()).unwrap();
+    spec.task.settings.no_logs = true;
     assert_eq!(
         check_version(&ClusterState::default(), &spec),
         Err(SpecError::conflict(
-            "compress=gzip in a route needs version 0.5 on all nodes; upgrade them first"
+            "the setting 'no_logs' needs version 0.6 on all nodes; upgrade them first"
         ))
     );
 }

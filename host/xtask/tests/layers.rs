@@ -147,6 +147,7 @@ const NODE_LAYERS: Layers = &[
     &["backup"],
     &["worker"],
     &["manager"],
+    &["migrate"],
     // Every folder above may use these modules.
     &["addresses", "spawn", "task_log"],
     &["limits"],

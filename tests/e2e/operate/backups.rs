@@ -44,7 +44,7 @@ fn value(node: &Node, port: u16) -> Option<String> {
     redis::cmd("GET").arg("key").query(&mut redis).ok()
 }
 
-fn redis_at(node: &Node, port: u16) -> redis::Connection {
+pub(crate) fn redis_at(node: &Node, port: u16) -> redis::Connection {
     wait_for("redis answers", || {
         let address = format!("redis://{}:{port}/", node.ip);
         redis::Client::open(address).ok()?.get_connection().ok()

@@ -1,7 +1,7 @@
 //! Text files as editors save them, and PEM files as people join them. The unit tests of each reader
 //! have more forms.
 use minicloud_client::Client;
-use minicloud_client::types::{AddCertificate, UpdateCluster};
+use minicloud_client::types::{AddCertificate, UpdateSettings};
 
 use crate::support::{Cluster, DNS_PORT, quote};
 
@@ -61,11 +61,11 @@ fn the_api_loses_no_block_of_pem() {
         key: format!("{}{key}", leaf.trim_end()),
     };
     let trust = |pem: &str| {
-        let mut request = UpdateCluster::default();
+        let mut request = UpdateSettings::default();
         request.egress.authorities_add.push(pem.to_owned());
         request
     };
-    let mut acme = UpdateCluster::default();
+    let mut acme = UpdateSettings::default();
     acme.acme.roots = Some(damaged.clone());
 
     tokio::runtime::Runtime::new().unwrap().block_on(async {
@@ -73,14 +73,14 @@ fn the_api_loses_no_block_of_pem() {
             .await
             .unwrap();
         client.add_certificate(&add(&glued)).await.unwrap();
-        client.update_cluster(&trust(&glued)).await.unwrap();
+        client.update_settings(&trust(&glued)).await.unwrap();
         let info = client.info().await.unwrap();
         assert_eq!(info.egress.authorities, [leaf.repeat(2)]);
 
         for error in [
             client.add_certificate(&add(&damaged)).await.unwrap_err(),
-            client.update_cluster(&trust(&damaged)).await.unwrap_err(),
-            client.update_cluster(&acme).await.unwrap_err(),
+            client.update_settings(&trust(&damaged)).await.unwrap_err(),
+            client.update_settings(&acme).await.unwrap_err(),
         ] {
             assert!(error.to_string().contains("is damaged"), "{error}");
         }

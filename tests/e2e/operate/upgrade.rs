@@ -1,25 +1,28 @@
-//! Upgrades from earlier releases, one node after the other, as the book describes it.
+//! Upgrades from earlier releases, as the manual describes them.
 mod clients;
 mod images;
 mod languages;
+mod newer_command;
+mod older_clusters;
 mod owners;
+mod stored;
 mod volumes;
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
-use crate::support::namespace::isolated;
 use crate::support::programs::{in_target, minicloud, skip};
 use crate::support::requests::Requests;
-use crate::support::{Cluster, DNS_PORT, Node, guest, quote, wait_for, wait_until};
+use crate::support::{Cluster, DNS_PORT, Node, guest, quote, wait_until};
 
 const PORT: u16 = 8080;
-const CALLER_PORT: u16 = 8081;
 
 const V0_2: &str = "0.2.0";
 const V0_3: &str = "0.3.0";
 const V0_4: &str = "0.4.0";
 const V0_5: &str = "0.5.0";
+/// The releases from which a cluster cannot be upgraded node by node.
+const TOO_OLD: [&str; 3] = [V0_2, V0_3, V0_4];
 
 /// Returns the program of a release, which `cargo xtask old-versions` builds in the target
 /// directory. Returns `None`, and reports the test as skipped, if it was not built.
@@ -75,39 +78,10 @@ fn old_cluster(program: &Path) -> Cluster {
 }
 
 #[test]
-#[ignore = "needs version 0.2.0; cargo xtask test --full builds it and runs this"]
-fn a_cluster_of_version_0_2_is_upgraded_without_a_failed_request() {
-    let Some(old) = old_program(V0_2) else { return };
-    isolated(|| check_egress(&upgraded_cluster(&old, V0_2).nodes[0]));
-}
-
-#[test]
-#[ignore = "needs version 0.3.0; cargo xtask test --full builds it and runs this"]
-fn a_cluster_of_version_0_3_is_upgraded_without_a_failed_request() {
-    let Some(old) = old_program(V0_3) else { return };
-    let cluster = upgraded_cluster(&old, V0_3);
-
-    let egress = &cluster.nodes[0].rows("service inspect web")[0]["spec"]["task"]["egress"];
-    assert!(egress.to_string().contains("default"), "{egress}");
-}
-
-#[test]
-#[ignore = "needs version 0.4.0; cargo xtask test --full builds it and runs this"]
-fn a_cluster_of_version_0_4_is_upgraded_without_a_failed_request() {
-    let Some(old) = old_program(V0_4) else { return };
-    upgraded_cluster(&old, V0_4);
-}
-
-#[test]
 #[ignore = "needs version 0.5.0; cargo xtask test --full builds it and runs this"]
 fn a_cluster_of_version_0_5_is_upgraded_without_a_failed_request() {
     let Some(old) = old_program(V0_5) else { return };
-    upgraded_cluster(&old, V0_5);
-}
-
-/// Upgrades a cluster while it answers requests.
-fn upgraded_cluster(old: &Path, version: &str) -> Cluster {
-    let mut cluster = old_cluster(old);
+    let mut cluster = old_cluster(&old);
     let secret = cluster.folder().join("secret");
     std::fs::write(&secret, "hunter2").unwrap();
     let first = &cluster.nodes[0];
@@ -116,12 +90,6 @@ fn upgraded_cluster(old: &Path, version: &str) -> Cluster {
         "service create --name web --replicas 4 -p {PORT}:80 --secret password {}",
         quote(guest("test_http2"))
     ));
-    if version == V0_2 {
-        first.ok(&format!(
-            "service create --name caller --network egress -p {CALLER_PORT}:80 {}",
-            quote(guest("test_http2"))
-        ));
-    }
 
     let mut requests: Vec<Requests> = Vec::new();
     for node in &cluster.nodes {
@@ -134,15 +102,16 @@ fn upgraded_cluster(old: &Path, version: &str) -> Cluster {
     order.retain(|index| *index != leader);
     order.push(leader);
     for index in order {
-        upgrade(&mut cluster, &mut requests, index, version);
+        upgrade(&mut cluster, &mut requests, index);
     }
 
     wait_until("the leader raises the version of the cluster", || {
         cluster.nodes.iter().any(|node| {
             let log = std::fs::read_to_string(node.data_dir.join("minicloud.log"));
             log.is_ok_and(|log| {
-                let is_raise =
-                    |line: &str| line.contains("raising the version") && line.contains("0.5");
+                let is_raise = |line: &str| {
+                    line.contains("raising the version") && line.contains("version=0.6")
+                };
                 log.lines().any(is_raise)
             })
         })
@@ -156,40 +125,10 @@ fn upgraded_cluster(old: &Path, version: &str) -> Cluster {
         });
         assert_eq!(requests.failed(), 0, "through node{}", index + 1);
     }
-    cluster
-}
-
-/// The network `egress` disappears, and only new services can connect to the outside.
-fn check_egress(node: &Node) {
-    wait_until("the network is removed", || {
-        !node.ok("network ls").contains("egress")
-    });
-    node.ok("service update --force caller");
-
-    for port in [PORT, CALLER_PORT] {
-        let (_, body) = wait_for("the service answers", || {
-            node.http(port, "/get?url=http://203.0.113.10/")
-        });
-        assert!(body.contains("HttpRequestDenied"), "{body}");
-    }
-
-    node.ok(&format!(
-        "service create --name new {}",
-        quote(guest("test_http2"))
-    ));
-    for (command, rule) in [
-        ("service inspect --pretty caller", "none"),
-        ("service inspect --pretty new", "default"),
-        ("info", "public"),
-    ] {
-        let text = node.ok(command).to_lowercase();
-        let is_shown = |line: &str| line.contains("egress") && line.ends_with(rule);
-        assert!(text.lines().any(is_shown), "{text}");
-    }
 }
 
 /// Upgrades a node. The test sends no requests to this node while it is stopped.
-fn upgrade(cluster: &mut Cluster, requests: &mut [Requests], index: usize, version: &str) {
+fn upgrade(cluster: &mut Cluster, requests: &mut [Requests], index: usize) {
     let hostname = format!("node{}", index + 1);
     let other = if index == 0 { 1 } else { 0 };
     let is_empty = |cluster: &Cluster| {
@@ -205,7 +144,7 @@ fn upgrade(cluster: &mut Cluster, requests: &mut [Requests], index: usize, versi
     cluster.nodes[index].program = minicloud().into();
     let warning = String::from_utf8(cluster.nodes[index].cli("info").stderr).unwrap();
     assert!(
-        warning.contains(&format!("still runs version {version}")),
+        warning.contains(&format!("still runs version {V0_5}")),
         "{warning}"
     );
 

@@ -21,6 +21,13 @@ impl Laptop {
         Laptop { home, namespace }
     }
 
+    /// Replaces the `minicloud` on its search path.
+    pub(crate) fn install(&self, program: &Path) {
+        let link = self.home().join("bin/minicloud");
+        std::fs::remove_file(&link).unwrap();
+        std::os::unix::fs::symlink(program, link).unwrap();
+    }
+
     pub(crate) fn new(namespace: Option<&Namespace>) -> Laptop {
         Laptop::with_program(Path::new(&minicloud()), namespace)
     }

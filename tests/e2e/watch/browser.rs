@@ -1,10 +1,9 @@
 //! The dashboard in Chromium, with axe-core. The steps are in `web/browser`.
 use std::process::Command;
 
-use super::in_repository;
 use crate::connect::routes::site::{HTTP_PORT, HTTPS_PORT};
-use crate::support::Cluster;
 use crate::support::programs::{finish, installed};
+use crate::support::{Cluster, in_repository};
 
 #[test]
 fn a_visitor_sees_the_cluster_and_changes_it() {

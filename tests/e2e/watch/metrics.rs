@@ -5,10 +5,10 @@ use std::process::{Command, Stdio};
 
 use serde_json::Value;
 
-use super::{Clients, create, in_repository};
+use super::{Clients, create};
 use crate::connect::routes::site::Site;
 use crate::support::programs::{Background, installed, output, run_command, run_with_input};
-use crate::support::{Cluster, Node, http, quote, wait_for, wait_until};
+use crate::support::{Cluster, Node, http, in_repository, quote, wait_for, wait_until};
 
 fn scrape(node: &Node) -> String {
     node.http(9323, "/metrics").unwrap().1

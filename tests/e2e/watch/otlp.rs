@@ -4,11 +4,11 @@ use std::process::{Command, Stdio};
 use rustix::process::Signal;
 use serde_json::Value;
 
-use super::{create, in_repository};
+use super::create;
 use crate::connect::routes::site::Site;
 use crate::support::laptop::Laptop;
 use crate::support::programs::{Background, in_target};
-use crate::support::{Cluster, wait_for, wait_until};
+use crate::support::{Cluster, in_repository, wait_for, wait_until};
 
 const TRACE: &str = "0af7651916cd43dd8448eb211c80319c";
 const CLIENT_SPAN: &str = "b7ad6b7169203331";

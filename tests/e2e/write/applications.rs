@@ -27,13 +27,13 @@ mod templates;
 mod unwritable;
 mod watch;
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
 
 use crate::connect::routes::site::Site;
 use crate::support::gems::GemSource;
 use crate::support::programs::{Background, in_target, output, path_with_go};
-use crate::support::quote;
+use crate::support::{in_repository, quote};
 
 /// A project with the name `shop`, beside a cluster.
 struct Shop {
@@ -41,12 +41,6 @@ struct Shop {
     folder: PathBuf,
     /// The commands get these.
     variables: Vec<(&'static str, String)>,
-}
-
-fn in_repository(path: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR"))
-        .join("../..")
-        .join(path)
 }
 
 impl Shop {

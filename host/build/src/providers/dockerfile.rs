@@ -324,7 +324,7 @@ fn add_health(plan: &mut Plan, source: &Source, stage: &Stage) {
     ) {
         Ok(found) => {
             if let Some(check) = found.and_then(|it| it.check()) {
-                plan.defaults.set_health(&check);
+                plan.defaults.health = Some(check);
             }
         }
         // A service of a compose file can have its own check, and gets an obstacle otherwise.

@@ -38,20 +38,13 @@ pub(crate) async fn open(url: &str, passphrase: &PassphraseArgs) -> anyhow::Resu
     opening.await.with_context(|| format!("cannot open {url}"))
 }
 
-/// A path that a volume is about to use.
-pub(crate) struct Prepared {
-    pub access: BucketAccess,
-    /// Whether it has data, and is not the current path of the volume.
-    pub has_other_data: bool,
-}
-
 /// Opens the backup at a path, or writes its key. The current path of the volume keeps its key.
 pub(crate) async fn prepare(
     url: &str,
     passphrase: &PassphraseArgs,
     client: &Client,
     volume: &str,
-) -> anyhow::Result<Prepared> {
+) -> anyhow::Result<BucketAccess> {
     let current = client.volume(volume).await?.backup.map(|backup| backup.url);
     let preparing = async {
         let mut access = lasting_access(url).await?;
@@ -62,7 +55,6 @@ pub(crate) async fn prepare(
             current.as_ref() == Some(&access.url),
         );
 
-        // A cluster of version 0.4 does not give it out.
         let own_key = match existing.is_none() && is_current {
             true => client.volume_backup_key(volume).await.ok(),
             false => None,
@@ -89,10 +81,7 @@ pub(crate) async fn prepare(
                 key
             }
         };
-        Ok(Prepared {
-            access,
-            has_other_data: has_data && !is_current,
-        })
+        Ok(access)
     };
     preparing.await.with_context(|| format!("cannot use {url}"))
 }

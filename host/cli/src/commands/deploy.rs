@@ -1,8 +1,6 @@
 //! `deploy`: builds the application of a compose file, and runs it on the cluster as a stack.
 mod difference;
-mod old_cluster;
 mod preview;
-mod undo;
 
 use anyhow::bail;
 use clap::Args;
@@ -14,13 +12,12 @@ use minicloud_core::spec::RestartCondition;
 use crate::flags::parse;
 use crate::local_node::connect;
 use crate::local_node::data_dir::{Choice, PROJECT_MARKER};
-use crate::project::deployment::{self, Submission, awaited, follow};
+use crate::project::deployment::{Submission, awaited, follow};
 use crate::project::load::{ProjectArgs, print_warnings};
 use crate::project::ownership::Owner;
 use crate::project::{check, data, networks, routes, scrub, stack, survey};
 use crate::rollout::ports;
 use crate::runtime::block_on;
-use crate::terminal::interrupt::{Interrupted, interrupted};
 use crate::terminal::output::{self, say, warn};
 
 #[derive(Args, Debug)]
@@ -99,13 +96,6 @@ impl Deploy {
                 return difference::print(&client, &loaded, &running, removed).await;
             }
             owner.release_external_files(&client).await?;
-            if !deployment::is_supported(&client, &project.name).await? {
-                tokio::select! {
-                    deployed = self.deploy_stepwise(&client, &loaded, &running, removed) => deployed?,
-                    () = interrupted() => return Err(Interrupted::stack(&project.name).into()),
-                }
-                return report(&client, &running).await;
-            }
 
             let submission = Submission {
                 client: &client,

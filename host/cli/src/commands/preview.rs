@@ -17,7 +17,7 @@ use crate::format::list::{ListFlags, Listed};
 use crate::format::render::{capitalised, duration, iso_time, milliseconds_now};
 use crate::format::template::{Column, Field, Row};
 use crate::project::deployment::persist;
-use crate::project::preview::{next, supported};
+use crate::project::preview::next;
 use crate::terminal::interrupt::{Interrupted, interrupted};
 use crate::terminal::output::say;
 
@@ -75,7 +75,7 @@ impl Preview {
                     stack: ls.stack,
                     ..PreviewQuery::default()
                 };
-                ls.listing.print(supported(client.previews(&query).await)?)
+                ls.listing.print(client.previews(&query).await?)
             }
             Preview::Rm(rm) => tokio::select! {
                 removed = each(&rm.names, async |name| rm.remove(client, name).await) => removed,
@@ -126,7 +126,7 @@ impl Rm {
 }
 
 async fn find(client: &Client, name: &str) -> anyhow::Result<Option<PreviewSummary>> {
-    let all = supported(persist(async || client.previews(&PreviewQuery::default()).await).await)?;
+    let all = persist(async || client.previews(&PreviewQuery::default()).await).await?;
     let exact = all.iter().find(|preview| preview.stack == name);
     if let (None, Some(meant)) = (exact, all.iter().find(|preview| preview.name == name)) {
         bail!(

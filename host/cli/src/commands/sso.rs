@@ -15,7 +15,6 @@ use crate::flags::parse;
 use crate::format::choice::TextOrJson;
 use crate::format::render::{facts, iso_time, one_line, print_json, table};
 use crate::input::content;
-use crate::project::preview::supported;
 use crate::terminal::output::{say, warn};
 
 #[derive(Subcommand)]
@@ -104,7 +103,7 @@ pub(super) struct Allow {
 
 impl Sso {
     pub(super) async fn run(self, client: &Client) -> anyhow::Result<()> {
-        let current = supported(client.sso().await)?;
+        let current = client.sso().await?;
         match self {
             Sso::Allow(allow) => allow.run(client).await,
             Sso::Ls {

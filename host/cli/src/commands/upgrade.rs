@@ -16,7 +16,7 @@ use tokio_util::io::ReaderStream;
 
 use crate::input::program::Source;
 use crate::terminal::interrupt::{Interrupted, interrupted};
-use crate::terminal::output::{say, warn};
+use crate::terminal::output::say;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The manager that this command asks restarts too, and a failed trial takes two minutes.
@@ -63,7 +63,6 @@ impl Upgrade {
         match (end.failure, end.version) {
             (None, version) => {
                 say!("All nodes run {version}.");
-                warn_of_conflicts(client).await;
             }
             (Some(failure), version) => {
                 let state = state_after_going_back(client).await;
@@ -122,16 +121,6 @@ async fn architectures(client: &Client) -> anyhow::Result<BTreeMap<String, Strin
         "no node has reported its machine yet; try again"
     );
     Ok(found)
-}
-
-/// The upgrade to 0.5 decides which stack owns an object. It has succeeded even if this request fails.
-async fn warn_of_conflicts(client: &Client) {
-    for conflict in client.stack_conflicts().await.unwrap_or_default() {
-        warn(&[format!(
-            "several stacks claim {} '{}'; see 'minicloud user conflicts'",
-            conflict.kind, conflict.name
-        )]);
-    }
 }
 
 /// An upgrade that goes back does not wait for ever for a node whose trial has failed.

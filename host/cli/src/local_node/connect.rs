@@ -3,7 +3,7 @@ use std::path::Path;
 
 use anyhow::bail;
 use minicloud_client::{Client, ClientError};
-use minicloud_core::version::ClusterVersion;
+use minicloud_core::version::{ClusterVersion, UPGRADE_ALL, is_too_old};
 use minicloud_node_base::data_dir;
 
 use super::data_dir::{Choice, process_lives};
@@ -14,13 +14,17 @@ use crate::terminal::output::warn;
 /// Returns a client of the chosen node. If no node runs, the error says how to start or create one.
 pub(crate) async fn client(choice: &Choice) -> anyhow::Result<Client> {
     if let Some(remote) = remote::chosen() {
+        check_version(&remote.client.version().await?.version)?;
         return Ok(remote.client.clone());
     }
 
     let folder = choice.for_running()?;
     match Client::connect_data_dir(&folder).await {
         Ok(client) => {
-            warn_if_older(&client).await;
+            if let Ok(node) = client.version().await {
+                check_version(&node.version)?;
+                warn_if_older(&node.version);
+            }
             Ok(client)
         }
         Err(ClientError::NotRunning(_)) => {
@@ -39,15 +43,20 @@ pub(crate) fn is_denied(error: &ClientError) -> bool {
     matches!(error, ClientError::Io(cause) if cause.kind() == std::io::ErrorKind::PermissionDenied)
 }
 
-/// An older node ignores the fields of a request that it does not know.
-async fn warn_if_older(client: &Client) {
-    if let Ok(node) = client.version().await
-        && ClusterVersion::of_program(&node.version)
-            .is_some_and(|known| known < ClusterVersion::CURRENT)
-    {
+fn check_version(node: &str) -> anyhow::Result<()> {
+    if is_too_old(node) {
+        bail!(
+            "the node runs minicloud {node:.40}, which is too old for this command; {UPGRADE_ALL}"
+        );
+    }
+    Ok(())
+}
+
+/// A node of the previous release ignores the fields of a request that it does not know.
+fn warn_if_older(node: &str) {
+    if ClusterVersion::of_program(node) == Some(ClusterVersion::PREVIOUS) {
         warn(&[format!(
-            "the node still runs version {}, and ignores newer options; stop it and start it again",
-            node.version
+            "the node still runs version {node}, and ignores newer options; stop it and start it again"
         )]);
     }
 }

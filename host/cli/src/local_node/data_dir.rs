@@ -13,6 +13,7 @@ use crate::terminal::shell::shell_word;
 
 pub(crate) use process::lives;
 
+pub(super) const VARIABLE: &str = "MINICLOUD_DATA_DIR";
 /// Marker file in the data directory of a node that was started for a compose project.
 pub(crate) const PROJECT_MARKER: &str = "compose-project";
 /// Marker file in the directory that contains the data directories of a demo.
@@ -80,6 +81,14 @@ impl Choice {
     pub(crate) fn is_given(&self) -> bool {
         self.given.is_some()
     }
+}
+
+/// The data directory from the environment. An empty variable counts as unset.
+pub(crate) fn from_env() -> Option<PathBuf> {
+    let folder = std::env::var_os(VARIABLE);
+    folder
+        .filter(|folder| !folder.is_empty())
+        .map(PathBuf::from)
 }
 
 fn is_one_demo(nodes: &[PathBuf]) -> bool {

@@ -11,8 +11,7 @@ use minicloud_client::{Client, ClientError};
 use minicloud_core::task::TaskState;
 use tokio::sync::Notify;
 
-use super::console::{self, Ending};
-use super::old_cluster::{self, Connection};
+use super::console::{self, Ending, Input};
 use super::outcome;
 use crate::format::render::one_line;
 use crate::terminal::exit::Exit;
@@ -32,7 +31,7 @@ pub(super) enum Patience {
 pub(super) async fn attach(
     client: &Client,
     service: &str,
-    connection: Connection,
+    input: Input,
     escaping: Escaping,
     signals: &mut Signals,
     signal: Option<u8>,
@@ -43,7 +42,7 @@ pub(super) async fn attach(
         signalled.notify_one();
     }
     let mut following = pin!(follow(
-        client, service, connection, escaping, &received, &signalled
+        client, service, input, escaping, &received, &signalled
     ));
 
     // Each request can take seconds while the cluster has no quorum, so none may delay a signal.
@@ -65,21 +64,13 @@ pub(super) async fn attach(
 async fn follow(
     client: &Client,
     service: &str,
-    connection: Connection,
+    input: Input,
     escaping: Escaping,
     received: &Cell<Option<u8>>,
     signalled: &Notify,
 ) -> anyhow::Result<()> {
-    let console = match connection {
-        Connection::Console(input) => Some((client.attach_console(service).await?, input)),
-        Connection::Log => None,
-    };
-    let copying = async {
-        match console {
-            Some((stream, input)) => console::copy(stream, input, escaping).await,
-            None => old_cluster::print_log(client, service, escaping).await,
-        }
-    };
+    let stream = client.attach_console(service).await?;
+    let copying = console::copy(stream, input, escaping);
     let stopping = async {
         signalled.notified().await;
         stop(client, service).await?;

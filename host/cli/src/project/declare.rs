@@ -11,9 +11,7 @@ use minicloud_client::types::{
 };
 use minicloud_compose::{Loaded, Mode, MountSource, Project, Service};
 use minicloud_core::spec::{FileKind, Mount, MountKind, UpdateOrder};
-use minicloud_core::state::EGRESS;
 
-use super::compression::leave_out_if_refused;
 use super::files::{self, ChangedFile, Names};
 use super::image::Resolved;
 use super::workers::works_alone;
@@ -135,16 +133,13 @@ pub(crate) async fn check(
     images: &BTreeMap<String, Resolved>,
 ) -> anyhow::Result<()> {
     let checks = project.services.iter().map(async |service| {
-        let mut request = request(
+        let request = request(
             loaded,
             service,
             &images[service.key.as_str()],
             &Names::default(),
         );
-        let mut checked = client.check_service(&request).await;
-        if leave_out_if_refused(&mut request, &checked).is_some() {
-            checked = client.check_service(&request).await;
-        }
+        let checked = client.check_service(&request).await;
         checked.with_context(|| format!("service {}", service.key))?;
         anyhow::Ok(mount_warnings(client, service, &request).await)
     });
@@ -170,8 +165,7 @@ async fn check_external(client: &Client, project: &Project) -> anyhow::Result<()
     let existing = network_names(client).await?;
     for network in project.networks.iter().filter(|network| network.external) {
         let name = &network.name;
-        // The node ignores the network `egress` of version 0.2, with a warning.
-        if !existing.contains(name) && name != EGRESS {
+        if !existing.contains(name) {
             let at = network
                 .at
                 .as_ref()
@@ -202,16 +196,9 @@ pub(crate) async fn service(
     image: &Resolved,
     names: &Names,
 ) -> anyhow::Result<Declared> {
-    let mut request = request(loaded, service, image, names);
-    let mut declared = client.declare_service(&request).await;
-    let warning = leave_out_if_refused(&mut request, &declared);
-    if warning.is_some() {
-        declared = client.declare_service(&request).await;
-    }
-
-    let mut declared = declared.with_context(|| format!("service {}", service.key))?;
-    declared.warnings.extend(warning);
-    Ok(declared)
+    let request = request(loaded, service, image, names);
+    let declared = client.declare_service(&request).await;
+    declared.with_context(|| format!("service {}", service.key))
 }
 
 /// The request for the API.

@@ -8,7 +8,6 @@ pub(crate) mod origin;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use anyhow::Context;
 use minicloud_client::types::{
     CreateDeployment, DeployService, DeploymentQuery, DeploymentSummary, ErrorKind, Mode,
 };
@@ -18,7 +17,6 @@ use minicloud_core::deployment::DeploymentKind;
 use minicloud_core::id::{DeploymentId, RANDOM_ID_END};
 use tokio::time::{Instant, sleep};
 
-use super::compression::leave_out_if_refused;
 use super::declare::{self, Created};
 use super::files::Names;
 use super::image::{self, BuildWhen, Resolved};
@@ -124,27 +122,11 @@ impl Submission<'_> {
         })
     }
 
-    async fn send(&self, mut request: CreateDeployment) -> Result<DeploymentSummary, ClientError> {
+    async fn send(&self, request: CreateDeployment) -> Result<DeploymentSummary, ClientError> {
         let stack = &self.project.name;
-        let mut started = persist(async || self.client.deploy_stack(stack, &request).await).await;
-
-        let services = request.services.iter_mut();
-        let refusals =
-            services.filter_map(|wanted| leave_out_if_refused(&mut wanted.service, &started));
-        if let Some(warning) = Vec::from_iter(refusals).pop() {
-            warn(&[warning]);
-            started = persist(async || self.client.deploy_stack(stack, &request).await).await;
-        }
+        let started = persist(async || self.client.deploy_stack(stack, &request).await).await;
         started.inspect(|started| warn(&started.warnings))
     }
-}
-
-/// Whether the cluster carries out deployments. Before version 0.5, the command does.
-pub(crate) async fn is_supported(client: &Client, stack: &str) -> anyhow::Result<bool> {
-    Ok(client
-        .deployments(stack, &DeploymentQuery::default())
-        .await?
-        .is_some())
 }
 
 /// The oldest deployment comes first.
@@ -152,10 +134,9 @@ pub(crate) async fn history(
     client: &Client,
     stack: &str,
 ) -> anyhow::Result<Vec<DeploymentSummary>> {
-    let history = client
+    Ok(client
         .deployments(stack, &DeploymentQuery::default())
-        .await?;
-    history.context("the history of a stack needs version 0.5 on all managers; upgrade them first")
+        .await?)
 }
 
 /// Waits until the stack can get another deployment, and returns its history.

@@ -23,7 +23,7 @@ pub(crate) const ONE_OFF_OF: &str = "minicloud.compose.run";
 /// Label with the path of the compose file that has created a volume, or has last declared a service of `compose`.
 pub(crate) const FILE: &str = "minicloud.compose.file";
 /// Label of a service with the volumes and networks that its project has created and now declares as external. The
-/// labels of a network cannot change, nor those of a volume before version 0.5, and `stack rm` has no file.
+/// labels of a network cannot change, and `stack rm` has no file.
 const EXTERNAL: &str = "minicloud.compose.external";
 
 /// The project or stack for which a command acts.

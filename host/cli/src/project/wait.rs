@@ -65,7 +65,7 @@ pub(crate) async fn dependency(
 /// - if a task is unhealthy, but must be healthy;
 /// - if the tasks of a slot have failed too often, see [`Failures`];
 /// - if nothing has changed for [`NO_PROGRESS_MAX`], for example because no node can run the task. See
-///   [`ProgressTimeout::Default`] for the exception.
+///   [`ProgressTimeout`] for the exception.
 pub(crate) async fn service(client: &Client, name: &str, until: Condition) -> anyhow::Result<()> {
     wait_until(client, name, until)
         .await
@@ -75,7 +75,7 @@ pub(crate) async fn service(client: &Client, name: &str, until: Condition) -> an
 async fn wait_until(client: &Client, name: &str, until: Condition) -> anyhow::Result<()> {
     let mut failures = Failures::since_now(client, name).await?;
     let mut last = Progress::default();
-    let progress_timeout = ProgressTimeout::Default(NO_PROGRESS_MAX);
+    let progress_timeout = ProgressTimeout(NO_PROGRESS_MAX);
     let mut changed_at = Instant::now();
 
     loop {
@@ -137,28 +137,6 @@ fn has_no_time_limit(progress: &Progress, until: Condition) -> bool {
     has_task(TaskState::Starting) || (until == Condition::Completed && has_task(TaskState::Running))
 }
 
-/// Waits until the service has converged. Fails if it cannot converge, or if nothing changes within
-/// `progress_timeout`.
-pub(crate) async fn converged(
-    client: &Client,
-    name: &str,
-    progress_timeout: ProgressTimeout,
-) -> anyhow::Result<()> {
-    converged_or(client, name, Goal::NewVersion, progress_timeout, |_| false).await
-}
-
-/// Like [`converged`], but returns as soon as all tasks of the new version run.
-pub(crate) async fn updated(
-    client: &Client,
-    name: &str,
-    progress_timeout: ProgressTimeout,
-) -> anyhow::Result<()> {
-    let all_run = |progress: &Progress| {
-        progress.running >= progress.desired && progress.update_state == Some(UpdateState::Updating)
-    };
-    converged_or(client, name, Goal::NewVersion, progress_timeout, all_run).await
-}
-
 /// Returns a service to its version before a failed update, unless it does so by itself.
 pub(crate) async fn roll_back(client: &Client, name: &str) -> anyhow::Result<()> {
     let update = client.service(name).await?.update;
@@ -175,12 +153,11 @@ pub(crate) async fn roll_back(client: &Client, name: &str) -> anyhow::Result<()>
     Ok(())
 }
 
-async fn converged_or(
+/// Waits until all tasks of the new version run. Fails if they cannot, or if nothing changes within `progress_timeout`.
+pub(crate) async fn updated(
     client: &Client,
     name: &str,
-    goal: Goal,
     progress_timeout: ProgressTimeout,
-    is_enough: fn(&Progress) -> bool,
 ) -> anyhow::Result<()> {
     let mut changes = client.watch_service(name).await?;
     let mut last = Progress::default();
@@ -190,34 +167,15 @@ async fn converged_or(
             Ok(None) => bail!("service {name}: {}", reason(&last)),
             Ok(Some(progress)) => progress.with_context(|| format!("service {name}"))?,
         };
-        if let Some(result) = progress::result(name, goal, &progress) {
+        if let Some(result) = progress::result(name, Goal::NewVersion, &progress) {
             return result;
         }
-        if is_enough(&progress) {
+        if progress.running >= progress.desired
+            && progress.update_state == Some(UpdateState::Updating)
+        {
             return Ok(());
         }
         last = progress;
-    }
-}
-
-/// Like [`converged`], but also fails if new tasks keep failing.
-pub(crate) async fn stable(
-    client: &Client,
-    name: &str,
-    goal: Goal,
-    progress_timeout: ProgressTimeout,
-) -> anyhow::Result<()> {
-    let mut failures = Failures::since_now(client, name).await?;
-    let failing = async {
-        loop {
-            sleep(POLL_INTERVAL).await;
-            failures.check(client, name, Condition::Healthy).await?;
-        }
-    };
-
-    tokio::select! {
-        result = converged_or(client, name, goal, progress_timeout, |_| false) => result,
-        result = failing => anyhow::Result::<()>::with_context(result, || format!("service {name}")),
     }
 }
 

@@ -18,12 +18,6 @@ impl Interrupted {
         }
     }
 
-    pub(crate) fn stack(stack: &str) -> Self {
-        Interrupted {
-            command: format!("stack ps {stack}"),
-        }
-    }
-
     pub(crate) fn deployment(stack: &str) -> Self {
         Interrupted {
             command: format!("stack history {stack}"),

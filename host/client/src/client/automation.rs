@@ -1,4 +1,4 @@
-//! The calls for schedules and for rebalancing. They need version 0.4.
+//! The calls for schedules and for rebalancing.
 use hyper::Method;
 
 use super::{Client, Result, segment};
@@ -9,7 +9,6 @@ use crate::types::{
 impl Client {
     /// Starts a run of a job, and does not wait for it.
     pub async fn run_job(&self, service: &str) -> Result<RunStarted> {
-        self.check_version("runs and schedules").await?;
         self.send(
             Method::POST,
             &format!("/v1/services/{}/run", segment(service)),
@@ -19,7 +18,6 @@ impl Client {
     }
 
     pub async fn pause_job(&self, service: &str) -> Result<Changed> {
-        self.check_version("runs and schedules").await?;
         self.send(
             Method::POST,
             &format!("/v1/services/{}/pause", segment(service)),
@@ -29,7 +27,6 @@ impl Client {
     }
 
     pub async fn resume_job(&self, service: &str) -> Result<Changed> {
-        self.check_version("runs and schedules").await?;
         self.send(
             Method::POST,
             &format!("/v1/services/{}/resume", segment(service)),
@@ -40,18 +37,15 @@ impl Client {
 
     /// Returns the moves that have begun. [`crate::types::TaskSummary::destination`] shows which ones continue.
     pub async fn rebalance(&self, request: &Rebalance) -> Result<Vec<PlannedMove>> {
-        self.check_version("moves that even out the load").await?;
         self.send(Method::POST, "/v1/rebalance", request).await
     }
 
     pub async fn backup_schedule(&self) -> Result<BackupSchedule> {
-        self.check_version("scheduled backups").await?;
         self.get("/v1/backup/schedule").await
     }
 
     /// The first backup begins at once.
     pub async fn set_backup_schedule(&self, request: &SetBackupSchedule) -> Result<Changed> {
-        self.check_version("scheduled backups").await?;
         self.send(Method::POST, "/v1/backup/schedule", request)
             .await
     }
@@ -63,7 +57,6 @@ impl Client {
     }
 
     pub async fn end_backup_schedule(&self) -> Result<Changed> {
-        self.check_version("scheduled backups").await?;
         self.send(Method::DELETE, "/v1/backup/schedule", &()).await
     }
 }

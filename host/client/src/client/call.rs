@@ -20,7 +20,7 @@ use crate::socket;
 
 /// The name of the protocol of raw streams in the `upgrade` header.
 pub const UPGRADE_PROTOCOL: &str = "minicloud-stream";
-/// The node uses it to leave out what this version cannot read.
+/// With it, a later node refuses this version once it is too old.
 const USER_AGENT: &str = concat!("minicloud/", env!("CARGO_PKG_VERSION"));
 /// The maximum size of a response body that is read into memory at once, in bytes.
 const RESPONSE_BYTES_MAX: usize = 256 << 20;

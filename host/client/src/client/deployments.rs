@@ -1,33 +1,25 @@
-//! The calls for the deployments of stacks. They need version 0.5 on all managers.
+//! The calls for the deployments of stacks.
 use hyper::Method;
 
 use super::{Client, Result, segment, with_query};
 use crate::types::{
-    Changed, CreateDeployment, DeploymentQuery, DeploymentSummary, DifferenceQuery, ErrorKind,
-    RollbackStack, ServiceDifference,
+    Changed, CreateDeployment, DeploymentQuery, DeploymentSummary, DifferenceQuery, RollbackStack,
+    ServiceDifference,
 };
 
 impl Client {
-    /// The oldest one comes first. Returns `None` if the cluster is too old to carry out deployments.
+    /// The oldest one comes first.
     pub async fn deployments(
         &self,
         stack: &str,
         query: &DeploymentQuery,
-    ) -> Result<Option<Vec<DeploymentSummary>>> {
+    ) -> Result<Vec<DeploymentSummary>> {
         let id = query.id.map(|id| format!("id={id}"));
         let after = query.after.map(|revision| format!("after={revision}"));
         let query = Vec::from_iter(id.into_iter().chain(after)).join("&");
 
-        match self
-            .get(&format!(
-                "/v1/stacks/{}/deployments?{query}",
-                segment(stack)
-            ))
-            .await
-        {
-            Err(error) if error.kind() == Some(ErrorKind::NotFound) => Ok(None),
-            result => result.map(Some),
-        }
+        let path = format!("/v1/stacks/{}/deployments?{query}", segment(stack));
+        self.get(&path).await
     }
 
     /// Starts a deployment, and does not wait for it. The error is stale while the stack has another one.

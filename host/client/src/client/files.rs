@@ -30,7 +30,6 @@ impl Client {
         kind: FileKind,
         file: &CreateFile,
     ) -> Result<Option<DeclaredFile>> {
-        self.check_version("dry runs").await?;
         self.send(Method::POST, &format!("/v1/{kind}s/declare/check"), file)
             .await
     }

@@ -1,4 +1,4 @@
-//! The calls that watch and explain the cluster. They need version 0.4.
+//! The calls that watch and explain the cluster.
 use hyper::Method;
 
 use super::{Client, Lines, NetworkStream, Result, segment, with_query};
@@ -9,29 +9,24 @@ use crate::types::{
 
 impl Client {
     pub async fn overview(&self) -> Result<Overview> {
-        self.check_version("overviews").await?;
         self.get("/v1/overview").await
     }
 
     pub async fn task_page(&self, query: &TaskPageQuery) -> Result<TaskPage> {
-        self.check_version("pages of tasks").await?;
         self.get(&with_query("/v1/overview/tasks", query)?).await
     }
 
     pub async fn history(&self, query: &HistoryQuery) -> Result<History> {
-        self.check_version("graphs").await?;
         self.get(&with_query("/v1/history", query)?).await
     }
 
     /// The worst problem comes first.
     pub async fn problems(&self) -> Result<Vec<Problem>> {
-        self.check_version("explanations").await?;
         self.get("/v1/problems").await
     }
 
     /// Explains each object that has this name.
     pub async fn why(&self, name: &str) -> Result<Vec<Explanation>> {
-        self.check_version("explanations").await?;
         let query = WhyQuery {
             name: name.to_owned(),
         };
@@ -40,18 +35,15 @@ impl Client {
 
     /// Returns one forecast for all nodes of the query. Without nodes, returns one for each node.
     pub async fn forecast(&self, query: &ForecastQuery) -> Result<Vec<Forecast>> {
-        self.check_version("forecasts").await?;
         self.get(&with_query("/v1/forecast", query)?).await
     }
 
     pub async fn tap(&self, service: &str) -> Result<Lines<TapLine>> {
-        self.check_version("live requests").await?;
         self.stream(&format!("/v1/services/{}/tap", segment(service)))
             .await
     }
 
     pub async fn profile(&self, service: &str, query: &ProfileQuery) -> Result<Profile> {
-        self.check_version("profiles").await?;
         self.get(&with_query(
             &format!("/v1/services/{}/profile", segment(service)),
             query,
@@ -60,13 +52,11 @@ impl Client {
     }
 
     pub async fn create_dashboard_login(&self) -> Result<DashboardLogin> {
-        self.check_version("dashboards").await?;
         self.send(Method::POST, "/v1/dashboard/logins", &()).await
     }
 
     /// Like [`Client::create_dashboard_login`], for a link that does not lead to the host name of the dashboard.
     pub async fn create_direct_dashboard_login(&self) -> Result<DashboardLogin> {
-        self.check_version("dashboards").await?;
         self.send(Method::POST, "/v1/dashboard/logins?direct=true", &())
             .await
     }

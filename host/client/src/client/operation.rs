@@ -1,4 +1,4 @@
-//! The calls for users, the audit log, upgrades and checks. They need version 0.4.
+//! The calls for users, the audit log, upgrades and checks.
 use std::io;
 
 use bytes::Bytes;
@@ -15,17 +15,14 @@ use crate::types::{
 
 impl Client {
     pub async fn users(&self) -> Result<Vec<UserSummary>> {
-        self.check_version("users").await?;
         self.get("/v1/users").await
     }
 
     pub async fn create_user(&self, user: &CreateUser) -> Result<ChangedUser> {
-        self.check_version("users").await?;
         self.send(Method::POST, "/v1/users", user).await
     }
 
     pub async fn update_user(&self, name: &str, update: &UpdateUser) -> Result<ChangedUser> {
-        self.check_version("users").await?;
         self.send(
             Method::POST,
             &format!("/v1/users/{}/update", segment(name)),
@@ -35,12 +32,11 @@ impl Client {
     }
 
     pub async fn remove_user(&self, name: &str) -> Result<Changed> {
-        self.check_version("users").await?;
         self.send(Method::DELETE, &format!("/v1/users/{}", segment(name)), &())
             .await
     }
 
-    /// Returns the objects that more than one stack claims. This and the next two calls need version 0.5.
+    /// Returns the objects that more than one stack claims.
     pub async fn stack_conflicts(&self) -> Result<Vec<StackConflict>> {
         self.get("/v1/conflicts").await
     }
@@ -65,7 +61,6 @@ impl Client {
 
     /// The oldest entry comes first.
     pub async fn audit(&self, query: &AuditQuery) -> Result<Vec<AuditEntry>> {
-        self.check_version("audit logs").await?;
         self.get(&with_query("/v1/audit", query)?).await
     }
 
@@ -74,25 +69,21 @@ impl Client {
         &self,
         program: impl Stream<Item = io::Result<Bytes>> + Send + Unpin + 'static,
     ) -> Result<UpgradeProgress> {
-        self.check_version("upgrades with one command").await?;
         self.upload_stream("/v1/upgrade", "application/octet-stream", program)
             .await
     }
 
     /// Returns the latest upgrade, or `None` if there was none.
     pub async fn upgrade_progress(&self) -> Result<Option<UpgradeProgress>> {
-        self.check_version("upgrades with one command").await?;
         self.get("/v1/upgrade").await
     }
 
     pub async fn abort_upgrade(&self) -> Result<Changed> {
-        self.check_version("upgrades with one command").await?;
         self.send(Method::DELETE, "/v1/upgrade", &()).await
     }
 
     /// A manager checks all nodes, and a worker checks itself.
     pub async fn checkup(&self) -> Result<Checkup> {
-        self.check_version("the checks of nodes").await?;
         self.get("/v1/checkup").await
     }
 }

@@ -1,4 +1,4 @@
-//! The calls for previews. They need version 0.5 on all nodes.
+//! The calls for previews.
 
 use hyper::Method;
 use minicloud_core::preview::{Allowance, PreviewSettings};

@@ -1,4 +1,4 @@
-//! The calls for single sign-on. They need version 0.5 on all managers.
+//! The calls for single sign-on.
 
 use hyper::Method;
 use minicloud_core::access::SsoRule;

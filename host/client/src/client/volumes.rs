@@ -6,7 +6,6 @@ use futures::Stream;
 use hyper::Method;
 use minicloud_core::copies::CopiesChange;
 
-use super::old_node::deletion_warning;
 use super::{Client, Download, Result, segment, with_query};
 use crate::types::*;
 
@@ -16,9 +15,6 @@ impl Client {
     }
 
     pub async fn create_volume(&self, volume: &CreateVolume) -> Result<Created> {
-        if !volume.replication.is_empty() {
-            self.check_node_knows_copies().await?;
-        }
         self.send(Method::POST, "/v1/volumes", volume).await
     }
 
@@ -32,18 +28,11 @@ impl Client {
         volume: &str,
         request: &RemoveVolume,
     ) -> Result<ChangedVolume> {
-        let warning = match request.purge || self.keeps_deleted_volumes().await? {
-            true => None,
-            false => deletion_warning(&self.volume(volume).await?.summary),
-        };
-
         let path = with_query(&format!("/v1/volumes/{}", segment(volume)), request)?;
-        let mut changed: ChangedVolume = self.send(Method::DELETE, &path, &()).await?;
-        changed.warnings.extend(warning);
-        Ok(changed)
+        self.send(Method::DELETE, &path, &()).await
     }
 
-    /// Notes whether the volume outlasts its compose project. This needs version 0.5 on all managers.
+    /// Notes whether the volume outlasts its compose project.
     pub async fn set_volume_external(
         &self,
         volume: &str,
@@ -53,12 +42,8 @@ impl Client {
         self.send(Method::POST, &path, request).await
     }
 
-    /// A node before version 0.5 has none.
     pub async fn deleted_volumes(&self) -> Result<Vec<DeletedVolume>> {
-        match self.get("/v1/deleted-volumes").await {
-            Err(error) if error.kind() == Some(ErrorKind::NotFound) => Ok(Vec::new()),
-            result => result,
-        }
+        self.get("/v1/deleted-volumes").await
     }
 
     /// `volume` is the id of a deleted volume, or the name of the last one that had it.
@@ -76,7 +61,6 @@ impl Client {
     }
 
     pub async fn update_volume(&self, volume: &str, change: &CopiesChange) -> Result<Changed> {
-        self.check_node_knows_copies().await?;
         self.send(
             Method::POST,
             &format!("/v1/volumes/{}/update", segment(volume)),
@@ -87,7 +71,6 @@ impl Client {
 
     /// Makes a copy that is behind the leader. The warnings say what may be lost.
     pub async fn recover_volume(&self, volume: &str, request: &RecoverVolume) -> Result<Changed> {
-        self.check_node_knows_copies().await?;
         self.send(
             Method::POST,
             &format!("/v1/volumes/{}/recover", segment(volume)),
@@ -103,13 +86,11 @@ impl Client {
     }
 
     pub async fn snapshots(&self) -> Result<Vec<SnapshotSummary>> {
-        self.check_node_knows_volume_data().await?;
         self.get("/v1/snapshots").await
     }
 
     /// [`Client::remove_volume`] removes a snapshot.
     pub async fn create_snapshot(&self, volume: &str, request: &CopyVolume) -> Result<Created> {
-        self.check_node_knows_volume_data().await?;
         self.send(
             Method::POST,
             &format!("/v1/volumes/{}/snapshots", segment(volume)),
@@ -119,7 +100,6 @@ impl Client {
     }
 
     pub async fn clone_volume(&self, volume: &str, request: &CopyVolume) -> Result<Created> {
-        self.check_node_knows_volume_data().await?;
         self.send(
             Method::POST,
             &format!("/v1/volumes/{}/clone", segment(volume)),
@@ -134,24 +114,8 @@ impl Client {
         volume: &str,
         request: &RestoreVolume,
     ) -> Result<RestoredVolume> {
-        self.check_node_knows_volume_data().await?;
-        let (mut request, mut warning) = (request.clone(), None);
-        // An older node always purges, and rejects the field.
-        if !self.keeps_deleted_volumes().await? && !std::mem::take(&mut request.purge) {
-            let is_replaced =
-                |old: &&VolumeSummary| old.name == volume || old.id.to_string() == volume;
-            warning = self
-                .volumes()
-                .await?
-                .iter()
-                .find(is_replaced)
-                .and_then(deletion_warning);
-        }
-
         let path = format!("/v1/volumes/{}/restore", segment(volume));
-        let mut restored: RestoredVolume = self.send(Method::POST, &path, &request).await?;
-        restored.warnings.extend(warning);
-        Ok(restored)
+        self.send(Method::POST, &path, request).await
     }
 
     pub async fn verify_volume(
@@ -159,7 +123,6 @@ impl Client {
         volume: &str,
         request: &VerifyVolume,
     ) -> Result<VerifiedVolume> {
-        self.check_node_knows_volume_data().await?;
         self.send(
             Method::POST,
             &format!("/v1/volumes/{}/verify", segment(volume)),
@@ -173,7 +136,6 @@ impl Client {
         volume: &str,
         request: &SetVolumeBackup,
     ) -> Result<Changed> {
-        self.check_node_knows_volume_data().await?;
         self.send(
             Method::POST,
             &format!("/v1/volumes/{}/backup", segment(volume)),
@@ -208,7 +170,6 @@ impl Client {
 
     /// The objects in the bucket remain.
     pub async fn end_volume_backup(&self, volume: &str) -> Result<Changed> {
-        self.check_node_knows_volume_data().await?;
         self.send(
             Method::DELETE,
             &format!("/v1/volumes/{}/backup", segment(volume)),
@@ -218,7 +179,6 @@ impl Client {
     }
 
     pub async fn volume_files(&self, volume: &str, query: &ListFiles) -> Result<Vec<VolumeFile>> {
-        self.check_node_knows_volume_data().await?;
         self.get(&with_query(
             &format!("/v1/volumes/{}/files", segment(volume)),
             query,
@@ -228,7 +188,6 @@ impl Client {
 
     /// Returns a tar archive.
     pub async fn export_volume(&self, volume: &str, request: &ExportVolume) -> Result<Download> {
-        self.check_node_knows_volume_data().await?;
         self.send_for_bytes(&format!("/v1/volumes/{}/export", segment(volume)), request)
             .await
     }
@@ -252,7 +211,6 @@ impl Client {
         folder: &VolumePath,
         archive: impl Stream<Item = io::Result<Bytes>> + Send + Unpin + 'static,
     ) -> Result<ImportedFiles> {
-        self.check_node_knows_volume_data().await?;
         self.upload_stream(
             &with_query(&format!("/v1/volumes/{}/import", segment(volume)), folder)?,
             "application/x-tar",

@@ -3,12 +3,17 @@
 use std::collections::BTreeMap;
 
 use minicloud_core::spec::HealthCheck;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use utoipa::ToSchema;
 
 /// The default settings of an image. They apply unless the service has its own.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(default, deny_unknown_fields, rename_all = "kebab-case")]
+#[serde(
+    remote = "Self",
+    default,
+    deny_unknown_fields,
+    rename_all = "kebab-case"
+)]
 pub struct ImageDefaults {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub args: Vec<String>,
@@ -27,26 +32,38 @@ pub struct ImageDefaults {
     /// new volume there.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub volumes: Vec<String>,
+    #[serde(skip)]
+    pub health: Option<HealthCheck>,
 }
 
 /// The name of an annotation is this prefix and the name of a field. Its value is the field as
 /// JSON.
 const PREFIX: &str = "minicloud.";
 
-/// The variable in `env` that holds the health check as JSON. Released programs know no further field.
+/// In JSON, the health check is this variable of `env`. Nodes and command lines of 0.5 reject another field.
 const HEALTH: &str = "MINICLOUD_HEALTHCHECK";
 
+impl Serialize for ImageDefaults {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let mut written = self.clone();
+        if let Some(check) = &self.health {
+            let json = serde_json::to_string(check).expect("a health check has only text as keys");
+            written.env.insert(HEALTH.to_owned(), json);
+        }
+        ImageDefaults::serialize(&written, serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for ImageDefaults {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let mut read = ImageDefaults::deserialize(deserializer)?;
+        let json = read.env.remove(HEALTH);
+        read.health = json.and_then(|json| serde_json::from_str(&json).ok());
+        Ok(read)
+    }
+}
+
 impl ImageDefaults {
-    pub fn set_health(&mut self, check: &HealthCheck) {
-        let json = serde_json::to_string(check).expect("a health check has only text as keys");
-        self.env.insert(HEALTH.to_owned(), json);
-    }
-
-    /// Removes the health check, so that `env` has only variables.
-    pub fn take_health(&mut self) -> Option<HealthCheck> {
-        serde_json::from_str(&self.env.remove(HEALTH)?).ok()
-    }
-
     /// Returns the annotations for a manifest. Fields without a value have no annotation.
     pub fn annotations(&self) -> BTreeMap<String, String> {
         let mut annotations = BTreeMap::new();
@@ -97,6 +114,8 @@ impl ImageDefaults {
 
 #[cfg(test)]
 mod tests {
+    use minicloud_core::spec::HealthProbe;
+
     use super::*;
 
     #[test]
@@ -108,10 +127,12 @@ mod tests {
             http_port: Some(8080),
             ports: vec![8080],
             volumes: vec!["/data".into()],
+            health: Some(HealthCheck::new(HealthProbe::Tcp { port: 8080 })),
         };
 
         let mut annotations = defaults.annotations();
         assert_eq!(annotations["minicloud.args"], r#"["--port","a b"]"#);
+        assert!(annotations["minicloud.env"].contains(HEALTH));
         annotations.insert("org.opencontainers.image.title".into(), "not ours".into());
         assert_eq!(
             ImageDefaults::from_annotations(&annotations).unwrap(),

@@ -72,8 +72,7 @@ impl Grants {
         }
     }
 
-    /// Whether an entry needs the cluster version 0.5.
-    pub fn has_previews(&self) -> bool {
+    fn has_previews(&self) -> bool {
         self.stacks.iter().any(|entry| previewed(entry).is_some())
     }
 

@@ -17,8 +17,7 @@ pub struct Session {
     pub secret_hash: [u8; 32],
     pub is_logged_in: bool,
     pub expires_at: Timestamp,
-    /// The person who has signed in at the provider. `user` is then `None`. This and the following fields need the
-    /// cluster version 0.5.
+    /// The person who has signed in at the provider. `user` is then `None`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub identity: Option<Arc<Identity>>,
     /// The host name of the routes that the session opens. Such a session does not open the dashboard.

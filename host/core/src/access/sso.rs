@@ -1,7 +1,7 @@
 //! Single sign-on: the provider of OpenID Connect, and the rules that give its people roles and routes.
 //!
 //! A session stores only who the person is. Each request looks up the rules, so a change counts at once.
-//! `state/sso.rs` applies the commands, which need the cluster version 0.5.
+//! `state/sso.rs` applies the commands.
 use serde::{Deserialize, Serialize};
 
 use super::{Grants, Session, UserRole, check_stack};

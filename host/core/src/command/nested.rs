@@ -9,7 +9,6 @@ use crate::id::UserId;
 use crate::monitoring::MonitoringCommand;
 use crate::preview::PreviewCommand;
 
-/// These commands need the cluster version 0.4, and those after `Audit` need 0.5.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum AccessCommand {
     /// Does nothing if the cluster has an authority.

@@ -23,7 +23,7 @@ pub struct Fill {
     pub node: NodeId,
     pub labels: Labels,
     pub copies: CopySettings,
-    /// The volume or snapshot whose data it gets. This needs the cluster version 0.5.
+    /// The volume or snapshot whose data it gets.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub source: Option<VolumeId>,
 }
@@ -37,7 +37,7 @@ pub struct Filled {
     pub replaces: Option<VolumeId>,
     /// Whether tasks may use the replaced volume. They are restarted.
     pub restarts_tasks: bool,
-    /// Whether the data of the replaced volume is kept for a while. This needs the cluster version 0.5.
+    /// Whether the data of the replaced volume is kept for a while.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub keeps_replaced: bool,
 }

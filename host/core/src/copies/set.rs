@@ -400,8 +400,8 @@ impl CopyStep {
         )
     }
 
-    /// Whether the step needs the cluster version 0.5.
-    pub(crate) fn needs_0_5(self) -> bool {
+    /// Whether the step needs `Rule::CopyHistory`.
+    pub(crate) fn needs_history(self) -> bool {
         use CopyStep::{Begin, Confirm, Drop, Expire, Keep, Retire, Return};
         matches!(
             self,

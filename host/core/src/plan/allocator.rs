@@ -11,13 +11,12 @@ use crate::limits;
 use crate::spec::{EndpointMode, Labels, PublishedPort, VolumeSpec, has_placeholder};
 use crate::state::{ClusterState, Service, Skip, Task};
 use crate::task::TaskState;
-use crate::version::ClusterVersion;
 
 use super::draft::Draft;
 
 pub(super) fn run(draft: &mut Draft) {
     let state = &draft.state;
-    if state.egress_network().is_some() && state.cluster_version() >= ClusterVersion::V0_3 {
+    if state.egress_network().is_some() {
         draft.push(Change::RemoveEgressNetwork);
     }
 

@@ -18,17 +18,12 @@ use crate::id::{NodeId, VolumeId};
 use crate::limits::{COPIES_EXTRA_MAX, HAND_OVER_WAIT_MAX};
 use crate::state::{ClusterState, NodeStatus, Task};
 use crate::time::Timestamp;
-use crate::version::ClusterVersion;
 
 use super::compiled::awaits_compiler;
 use super::draft::Draft;
 use group::Group;
 
 pub(super) fn run(draft: &mut Draft) {
-    if draft.state.cluster_version() < ClusterVersion::V0_4 {
-        return;
-    }
-
     for group in group::all(&draft.state) {
         for volume in &group.volumes {
             fail_over(draft, &group, *volume);
@@ -89,7 +84,7 @@ fn fail_over(draft: &mut Draft, group: &Group, volume: VolumeId) {
 /// Whether the leader can send its data to other nodes.
 fn can_send(state: &ClusterState, set: &CopySet) -> bool {
     let leader = state.nodes.get(&set.leader);
-    set.has_leader() && leader.is_some_and(|node| node.is_ready() && node.knows_copies())
+    set.has_leader() && leader.is_some_and(|node| node.is_ready())
 }
 
 /// Returns the node to which the group should move. `None` if it can stay, or has nowhere to go.

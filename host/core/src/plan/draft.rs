@@ -1,16 +1,13 @@
 //! An unfinished plan: the working copy of the state, and the changes so far.
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use crate::command::{Change, NewTask};
 use crate::id::{IdSource, Index, ServiceId, TaskId};
 use crate::limits;
-use crate::spec::{Placeholder, TaskTemplate};
 use crate::state::{ClusterState, Service, Skip, Slot, Task, Writer};
 use crate::task::TaskState;
 use crate::time::{LeaderClock, Timestamp};
-use crate::version::ClusterVersion;
 
 use super::compiled::Compiled;
 use super::scope::Scope;
@@ -32,8 +29,6 @@ pub(super) struct Draft<'a> {
     changes: Vec<Change>,
     creates: usize,
     wake_at: Option<Timestamp>,
-    /// The template that the new tasks of a service share, for a cluster version below 0.3.
-    templates: BTreeMap<ServiceId, Arc<TaskTemplate>>,
 }
 
 impl<'a> Draft<'a> {
@@ -51,7 +46,6 @@ impl<'a> Draft<'a> {
             changes: Vec::new(),
             creates: 0,
             wake_at: None,
-            templates: BTreeMap::new(),
         }
     }
 
@@ -206,8 +200,6 @@ impl<'a> Draft<'a> {
         self.creates += 1;
 
         let id = TaskId(self.next_id());
-        let is_stored = self.state.cluster_version() >= ClusterVersion::V0_3;
-        let template = (!is_stored).then(|| self.template(service, slot, id));
         let desired = if service.spec.mode.is_job() {
             TaskState::Complete
         } else {
@@ -219,7 +211,7 @@ impl<'a> Draft<'a> {
             service: service.id,
             version: service.version,
             slot,
-            template,
+            template: None,
             desired,
             start_at: backoff.start_at,
             failures: backoff.failures,
@@ -228,31 +220,6 @@ impl<'a> Draft<'a> {
             lost_nodes: backoff.lost_nodes,
         };
         self.push(Change::CreateTask(Box::new(task)))
-    }
-
-    /// Returns the template of a new task, for a cluster version below 0.3. All tasks of a service
-    /// share one template, unless it contains placeholders.
-    fn template(&mut self, service: &Service, slot: Slot, task: TaskId) -> Arc<TaskTemplate> {
-        if !service.spec.task.has_placeholders() {
-            let template = self
-                .templates
-                .entry(service.id)
-                .or_insert_with(|| Arc::new(service.spec.task.clone()));
-            return Arc::clone(template);
-        }
-
-        let name = &service.spec.name;
-        Arc::new(service.spec.task.expanded(|placeholder| match placeholder {
-            Placeholder::ServiceName => Some(name.clone()),
-            Placeholder::ServiceId => Some(service.id.to_string()),
-            Placeholder::ServiceLabel(label) => {
-                Some(service.spec.labels.get(label).cloned().unwrap_or_default())
-            }
-            Placeholder::TaskId => Some(task.to_string()),
-            Placeholder::TaskName => Some(format!("{name}.{slot}.{task}")),
-            Placeholder::TaskSlot => Some(slot.to_string()),
-            Placeholder::NodeId | Placeholder::NodeHostname | Placeholder::Text(_) => None,
-        }))
     }
 }
 

@@ -3,9 +3,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use crate::spec::UpdateOrder;
-use crate::state::{Availability, ClusterState, Node, Service, Slot, Task};
+use crate::state::{Availability, ClusterState, Node, Rule, Service, Slot, Task};
 use crate::task::TaskState;
-use crate::version::ClusterVersion;
 
 /// The tasks of one slot, from the oldest to the newest. Tasks with the desired state `remove` are
 /// left out. There is at least one task.
@@ -108,8 +107,8 @@ pub(super) fn stops_first(state: &ClusterState, service: &Service) -> bool {
         return true;
     }
 
-    // Until then, the order can be one that version 0.5 has stored by itself. See `state::orders`.
-    let is_converted = state.cluster_version() >= ClusterVersion::V0_6;
+    // Until then, the order can be one that version 0.5 has stored by itself. See `state::migrate::orders`.
+    let is_converted = state.follows(Rule::StartFirstWithVolumes);
     let mut tasks = state.tasks_of_service(service.id);
     spec.task.volumes().next().is_some()
         && (!is_converted || tasks.any(|task| blocks_volumes(state, service, task)))

@@ -22,7 +22,6 @@ pub struct HttpRoute {
     pub port: Option<u16>,
     /// The default is HTTP/2 for gRPC, and HTTP/1.1 for other requests.
     pub protocol: Option<HttpVersion>,
-    /// Empty before cluster version 0.4.
     pub rules: RouteRules,
 }
 

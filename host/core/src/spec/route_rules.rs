@@ -21,13 +21,13 @@ pub struct RouteRules {
     pub allow: Vec<AddressRange>,
     /// Empty if no password is needed.
     pub users: Vec<RouteUser>,
-    /// Whether the nodes compress responses with gzip. `false` before cluster version 0.5.
+    /// Whether the nodes compress responses with gzip.
     pub compress: bool,
-    /// The start of the path of the route, which the task does not get. Empty before cluster version 0.5.
+    /// The start of the path of the route, which the task does not get.
     pub strip: String,
-    /// The cookie that keeps a visitor at one task. `None` before cluster version 0.5.
+    /// The cookie that keeps a visitor at one task.
     pub sticky: Option<StickyCookie>,
-    /// Who a manager must admit first. `None` before cluster version 0.5.
+    /// Who a manager must admit first.
     pub access: Option<RouteAccess>,
 }
 
@@ -56,15 +56,6 @@ impl RouteRules {
 
     pub fn is_empty(&self) -> bool {
         *self == RouteRules::default()
-    }
-
-    /// Returns an option of these rules that nodes before version 0.5 cannot read.
-    pub fn option_of_0_5(&self) -> Option<&'static str> {
-        let strip = (!self.strip.is_empty()).then_some("strip=");
-        let sticky = self.sticky.as_ref().map(|_| StickyCookie::OPTION);
-        let compress = self.compress.then_some(RouteRules::COMPRESS);
-        let access = self.access.map(|_| "access=");
-        access.or(strip).or(sticky).or(compress)
     }
 
     /// Whether only some clients get a response.

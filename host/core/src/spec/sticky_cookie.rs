@@ -119,7 +119,6 @@ mod tests {
         ] {
             let route: HttpRoute = format!("a,{options}").parse().unwrap();
             assert_eq!(route.to_string(), format!("a,{options}"));
-            assert_eq!(route.rules.option_of_0_5(), Some("sticky=cookie"));
 
             let cookie = route.rules.sticky.unwrap();
             assert_eq!(cookie.header(ServiceId(7), TaskId(35)), header);

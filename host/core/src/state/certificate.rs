@@ -7,8 +7,8 @@ use crate::id::CertificateId;
 use crate::limits::{
     ACME_ORDER_INTERVAL, ACME_PAUSE_INTERVAL, ACME_PAUSE_MAX, CERTIFICATES_PER_SOURCE_MAX,
 };
+use crate::state::Rule;
 use crate::time::Timestamp;
-use crate::version::ClusterVersion;
 
 use super::cluster::no_cluster;
 use super::{ClusterState, Row, RowKey, Writer};
@@ -103,7 +103,7 @@ impl Writer<'_> {
 
     /// One limit can hit many hosts, such as all names in a domain. Their pauses must not add up.
     fn may_pause(&self, acme: &Acme) -> bool {
-        self.state.cluster_version() < ClusterVersion::V0_4
+        !self.state.follows(Rule::AcmePauses)
             || acme.paused_until == Timestamp::default()
             || acme.paused_until.distance(self.at) >= ACME_PAUSE_INTERVAL
     }

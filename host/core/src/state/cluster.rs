@@ -8,7 +8,7 @@ use crate::automation::{Rebalancing, ScheduledBackups};
 use crate::certificate::Acme;
 use crate::command::{NewCluster, Rejection};
 use crate::copies::VolumeDefaults;
-use crate::id::{Index, NodeId, ServiceId};
+use crate::id::{Index, NodeId};
 use crate::limits;
 use crate::monitoring::{MonitoringSettings, Webhook};
 use crate::spec::{Egress, EgressRule, Fingerprint, HttpsSettings, NetworkSpec};
@@ -141,18 +141,7 @@ impl Writer<'_> {
             cluster.cluster_version = version;
             cluster.version = self.index;
             self.put(Row::Cluster(row));
-
-            let services: Vec<ServiceId> = self.state.services.keys().copied().collect();
-            for service in services {
-                self.keep_template(service);
-            }
-            self.update_histories();
-            if before.cluster_version() < ClusterVersion::V0_6 && version >= ClusterVersion::V0_6 {
-                self.drop_ignored_orders();
-            }
-            if self.state.records_owners() && !before.records_owners() {
-                self.record_all_owners(&before);
-            }
+            self.migrate(&before);
         }
         Ok(())
     }

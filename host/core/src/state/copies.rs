@@ -8,8 +8,8 @@ use crate::copies::{
 };
 use crate::id::{NodeId, VolumeId};
 use crate::spec::TaskTemplate;
+use crate::state::Rule;
 use crate::task::TaskState;
-use crate::version::ClusterVersion;
 
 use super::cluster::no_cluster;
 use super::{ClusterState, Node, Row, RowKey, Skip, Volume, Writer, find};
@@ -31,8 +31,8 @@ impl Volume {
 
 impl Node {
     /// Whether the program of the node can copy volumes.
-    pub(crate) fn knows_copies(&self) -> bool {
-        self.cluster_version() >= Some(ClusterVersion::V0_4)
+    pub fn knows_copies(&self) -> bool {
+        self.cluster_version() >= Some(Rule::Copies.since())
     }
 }
 
@@ -42,41 +42,8 @@ impl ClusterState {
         cluster.map_or_else(VolumeDefaults::default, |row| row.volume_defaults)
     }
 
-    pub fn check_copies_supported(&self) -> Result<(), Rejection> {
-        self.check_nodes_know("copies of volumes")
-    }
-
-    /// Checks that all nodes have these features of version 0.4. A node that has not reported its version
-    /// yet is allowed.
-    pub fn check_nodes_know(&self, features: &str) -> Result<(), Rejection> {
-        let mut nodes = self.nodes.values();
-        let is_old = |node: &Node| node.cluster_version().is_some() && !node.knows_copies();
-        if let Some(node) = nodes.find(|node| is_old(node)) {
-            return Err(Rejection::Conflict(format!(
-                "{features} need version 0.4 on all nodes, but node {} runs {}; upgrade it first",
-                node.hostname, node.description.version
-            )));
-        }
-
-        if self.cluster_version() < ClusterVersion::V0_4 {
-            return Err(Rejection::Conflict(format!(
-                "{features} need version 0.4 on all nodes; upgrade them first"
-            )));
-        }
-        Ok(())
-    }
-
-    /// Fails if a node would not run the programs of an image.
-    pub fn check_nodes_run_programs(&self) -> Result<(), Rejection> {
-        let is_old = |version| version < ClusterVersion::V0_5;
-        let mut nodes = self.nodes.values();
-        match nodes.find(|node| node.cluster_version().is_some_and(is_old)) {
-            Some(node) => Err(Rejection::Conflict(format!(
-                "images with programs need version 0.5 on all nodes, but node {} runs {}; upgrade it first",
-                node.hostname, node.description.version
-            ))),
-            None => Ok(()),
-        }
+    pub(super) fn check_copies_supported(&self) -> Result<(), Rejection> {
+        self.check_nodes_have(Rule::Copies.since(), "a copy or a backup of a volume")
     }
 
     /// Returns a node that is ready and whose copy is in sync.
@@ -343,7 +310,7 @@ impl Writer<'_> {
         for volume in self.state.volumes.clone().values() {
             let node = volume.node.and_then(|node| self.state.nodes.get(&node));
             if node.is_some_and(|node| node.id != new && node.knows_copies())
-                && self.state.cluster_version() >= ClusterVersion::V0_4
+                && self.state.follows(Rule::Copies)
                 && !(volume.removing || volume.is_filling)
             {
                 self.edit_volume(volume.id, |volume| volume.copy_set = volume.roles());
@@ -384,7 +351,7 @@ impl ClusterState {
     pub fn accepts_proposal(&self, node: NodeId, proposal: &Proposal) -> bool {
         let volume = self.volumes.get(&proposal.volume);
         let set = volume.and_then(|volume| volume.copy_set.as_ref());
-        let is_known = !proposal.step.needs_0_5() || self.cluster_version() >= ClusterVersion::V0_5;
+        let is_known = !proposal.step.needs_history() || self.follows(Rule::CopyHistory);
         is_known
             && set.is_some_and(|set| {
                 set.may_request(node, proposal.step) && set.version == proposal.version

@@ -5,7 +5,7 @@ use crate::copies::{CopySet, CopySettings, Proposal, SET_ASIDE_PREFIX, snapshot_
 use crate::id::{NodeId, VolumeId};
 use crate::limits::SNAPSHOTS_MAX;
 use crate::spec::VolumeSpec;
-use crate::version::ClusterVersion;
+use crate::state::Rule;
 
 use super::{ClusterState, Skip, Volume, Writer};
 
@@ -20,8 +20,8 @@ impl Volume {
 impl ClusterState {
     pub(super) fn keeps_history(&self, set: &CopySet) -> bool {
         let leader = self.nodes.get(&set.leader);
-        self.cluster_version() >= ClusterVersion::V0_5
-            && leader.is_none_or(|node| node.cluster_version() >= Some(ClusterVersion::V0_5))
+        self.follows(Rule::CopyHistory)
+            && leader.is_none_or(|node| node.cluster_version() >= Some(Rule::CopyHistory.since()))
     }
 }
 

@@ -5,7 +5,7 @@ use crate::command::Rejection;
 use crate::copies::{CopyStep, Deletion, Proposal, Undelete, deleted_name};
 use crate::id::{NodeId, VolumeId};
 use crate::spec::VolumeSpec;
-use crate::version::ClusterVersion;
+use crate::state::Rule;
 
 use super::{ClusterState, Skip, Volume, Writer, find};
 
@@ -115,7 +115,7 @@ impl Writer<'_> {
         if let Some(node) = old.node {
             self.stop_users(&old.spec.name, node);
         }
-        if old.backup.is_some() && self.state.cluster_version() >= ClusterVersion::V0_5 {
+        if old.backup.is_some() && self.state.follows(Rule::ReplacedBackups) {
             self.edit_volume(old.id, |row| row.backup = None);
         }
     }

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use crate::command::Rejection;
 use crate::deployment::{Deployment, DeploymentCommand, DeploymentFailure, DeploymentState, Step};
 use crate::id::{DeploymentId, Index};
-use crate::version::ClusterVersion;
+use crate::state::Rule;
 
 use super::{Row, Writer};
 
@@ -19,10 +19,7 @@ impl Writer<'_> {
         &mut self,
         command: &DeploymentCommand,
     ) -> Result<(), Rejection> {
-        if self.state.cluster_version() < ClusterVersion::V0_5 {
-            let message = "deployments need version 0.5 on all managers; upgrade them first";
-            return Err(Rejection::Conflict(message.to_owned()));
-        }
+        self.state.require(Rule::Deployments)?;
 
         match command {
             DeploymentCommand::Begin(wanted) => self.begin_deployment(wanted)?,

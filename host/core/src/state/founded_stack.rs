@@ -2,7 +2,6 @@
 use super::find::no_such;
 use super::{ClusterState, RowKey, Writer};
 use crate::access::Owner;
-use crate::access::names::prefixes;
 use crate::command::{Command, Outcome, Rejection};
 use crate::state::Object;
 
@@ -50,17 +49,6 @@ impl Writer<'_> {
             }
         }
         Ok(())
-    }
-
-    /// `before` is the state just before the cluster version was raised to 0.5.
-    pub(super) fn infer_founder(&mut self, before: &ClusterState, stack: &str) {
-        let founder = prefixes(stack).find(|own| {
-            let mut grants = before.users.values().map(|user| &user.grants);
-            grants.any(|grants| grants.lists(own) && before.inherits(grants, stack))
-        });
-        if let Some(founder) = founder {
-            self.set_owner(Object::stack(stack), Owner::of(founder));
-        }
     }
 
     /// The next stack with this name can be another's.

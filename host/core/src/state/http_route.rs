@@ -6,10 +6,9 @@ use crate::command::Rejection;
 use crate::id::{Index, ServiceId};
 use crate::limits::{ROUTE_CONSTRAINTS_MAX, ROUTE_PROXY_RANGES_MAX};
 use crate::spec::{
-    HttpsChange, Protocol, PublishedPort, RouteAccess, RouteClientsChange, RoutePorts, RouteRules,
-    ServiceSpec,
+    HttpsChange, Protocol, PublishedPort, RouteAccess, RouteClientsChange, RoutePorts, ServiceSpec,
 };
-use crate::version::ClusterVersion;
+use crate::state::Rule;
 
 use super::cluster::no_cluster;
 use super::{ClusterState, Node, Row, Service, Writer};
@@ -49,10 +48,7 @@ impl Writer<'_> {
         change: &RouteClientsChange,
     ) -> Result<(), Rejection> {
         let mut row = self.state.cluster.clone().ok_or_else(no_cluster)?;
-        if row.cluster_version < ClusterVersion::V0_4 {
-            let text = "--trusted-proxies, --proxy-protocol and --route-rate-limit need version 0.4 on all managers; upgrade them first";
-            return Err(Rejection::Conflict(text.to_owned()));
-        }
+        self.state.require(Rule::RouteClients)?;
 
         let clients = change.applied_to(row.https.clients.clone());
         for (flag, ranges) in [
@@ -89,60 +85,10 @@ impl ClusterState {
         hosts.chain(self.dashboard_host()).collect()
     }
 
-    /// Whether a route has rules, or would have after a rollback. Nodes before version 0.4 cannot read them.
-    pub fn has_route_rules(&self) -> bool {
-        self.has_route_with(|rules| !rules.is_empty())
-    }
-
-    /// The same for nodes before version 0.5.
-    pub fn has_route_rules_of_0_5(&self) -> bool {
-        self.previews().next().is_some()
-            || self.has_route_with(|rules| rules.option_of_0_5().is_some())
-    }
-
-    /// Workers count too, because each node reads all routes.
-    pub fn check_route_option_of_0_5(&self, option: &str) -> Result<(), Rejection> {
-        self.check_nodes_have_0_5(&format!("{option} in a route"))
-    }
-
-    /// `subject` is the start of the message.
-    pub fn check_nodes_have_0_5(&self, subject: &str) -> Result<(), Rejection> {
-        self.check_nodes_have(ClusterVersion::V0_5, subject)
-    }
-
-    /// For a setting that an older worker would ignore. `subject` is the start of the message.
-    pub fn check_nodes_have(&self, needed: ClusterVersion, subject: &str) -> Result<(), Rejection> {
-        let is_old = |version| version < needed;
-        let mut nodes = self.nodes.values();
-        let advice = match nodes.find(|node| node.cluster_version().is_some_and(is_old)) {
-            Some(node) => format!(
-                ", but node {} runs {}; upgrade it first",
-                node.hostname, node.description.version
-            ),
-            None if is_old(self.cluster_version()) => "; upgrade them first".to_owned(),
-            None => return Ok(()),
-        };
-        Err(Rejection::Conflict(format!(
-            "{subject} needs version {needed} on all nodes{advice}"
-        )))
-    }
-
-    fn has_route_with(&self, matches: fn(&RouteRules) -> bool) -> bool {
-        self.services.values().any(|service| {
-            let proven = service.proven.as_ref().map(|proven| &proven.spec);
-            let specs = [Some(&service.spec), service.previous_spec.as_ref(), proven];
-            let mut routes = specs.into_iter().flatten().flat_map(|spec| &spec.routes);
-            routes.any(|route| matches(&route.rules))
-        })
-    }
-
-    /// Whether the settings select this node, and its version supports routes. Only such a node gets the keys.
+    /// Whether the settings select this node. Only such a node gets the keys.
     pub fn answers_routes(&self, node: &Node) -> bool {
         let cluster = self.cluster.as_ref();
-        let is_able = node
-            .cluster_version()
-            .is_none_or(|version| version >= ClusterVersion::V0_3);
-        is_able && cluster.is_some_and(|cluster| node.satisfies(&cluster.https.nodes))
+        cluster.is_some_and(|cluster| node.satisfies(&cluster.https.nodes))
     }
 
     /// Checks that the new spec of a service makes no route and published port need the same port.

@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 
 use crate::command::NewTask;
 use crate::id::{ServiceId, TaskId};
+use crate::state::Rule;
 use crate::task::TaskState;
-use crate::version::ClusterVersion;
 
 use super::change::ensure;
 use super::{ClusterState, Skip, Slot};
@@ -18,8 +18,7 @@ pub(super) struct JobSlots(BTreeMap<ServiceId, BTreeMap<Slot, Vec<TaskId>>>);
 
 impl JobSlots {
     pub(super) fn ensure_free(&mut self, state: &ClusterState, new: &NewTask) -> Result<(), Skip> {
-        // Older managers do not check this, and all managers must reach the same state.
-        let is_checked = state.cluster_version() >= ClusterVersion::V0_4;
+        let is_checked = state.follows(Rule::JobSlots);
         let service = state.services.get(&new.service);
         let Some(job) = service.filter(|service| is_checked && service.spec.mode.is_job()) else {
             return Ok(());

@@ -10,15 +10,15 @@ use crate::command::Rejection;
 use crate::id::{Index, NetworkId};
 use crate::limits;
 use crate::spec::{EgressRule, NetworkSpec};
+use crate::state::Rule;
 use crate::time::Timestamp;
-use crate::version::ClusterVersion;
 
 use super::{ClusterState, Row, RowKey, Writer, find, validate};
 
 /// The name of the built-in network that connects published ports to tasks.
 pub const INGRESS: &str = "ingress";
 /// The name of a built-in network that only clusters from before version 0.3 have.
-pub const EGRESS: &str = "egress";
+pub(super) const EGRESS: &str = "egress";
 /// Tasks get their addresses on `ingress` from this reserved range once its subnet is full. No other network can
 /// overlap it, and nobody dials these addresses.
 const INGRESS_OVERFLOW: Ipv4Net = Ipv4Net::new_assert(Ipv4Addr::new(240, 0, 0, 0), 8);
@@ -162,8 +162,7 @@ impl ClusterState {
     /// Returns the ranges from which the addresses of a network come, in the order in which they are used.
     pub(crate) fn address_ranges(&self, id: NetworkId) -> impl Iterator<Item = Ipv4Net> {
         let subnet = self.networks.get(&id).and_then(|network| network.subnet);
-        let overflows =
-            self.ingress_network() == Some(id) && self.cluster_version() >= ClusterVersion::V0_4;
+        let overflows = self.ingress_network() == Some(id) && self.follows(Rule::IngressOverflow);
         let overflow = subnet.filter(|_| overflows).map(|_| INGRESS_OVERFLOW);
         subnet.into_iter().chain(overflow)
     }

@@ -10,6 +10,7 @@ use crate::id::{Index, NodeId};
 use crate::spec::{
     Availability, Constraint, ConstraintKey, Labels, NodeDescription, NodeStatus, Role,
 };
+use crate::state::Rule;
 use crate::time::Timestamp;
 use crate::version::ClusterVersion;
 
@@ -138,7 +139,7 @@ impl Writer<'_> {
         validate::labels(&change.labels_add)?;
 
         let index = self.index;
-        let knows_role_version = self.state.cluster_version() >= ClusterVersion::V0_3;
+        let knows_role_version = self.state.follows(Rule::RoleVersions);
         self.edit_node(id, |node| {
             node.availability = change.availability.unwrap_or(node.availability);
             let role = change.role.unwrap_or(node.role);
@@ -241,8 +242,7 @@ impl ClusterState {
     /// version yet is allowed.
     pub fn can_manage(&self, node: &Node) -> Result<(), Rejection> {
         let needed = self.cluster_version();
-        // Managers that run version 0.2 do not have this rule, and all managers must apply the same rules.
-        if needed < ClusterVersion::V0_3 {
+        if !self.follows(Rule::ManagerVersions) {
             return Ok(());
         }
         if node.cluster_version().is_none_or(|known| known >= needed) {

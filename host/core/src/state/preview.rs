@@ -18,7 +18,7 @@ use crate::id::{Index, PreviewId};
 use crate::limits::{GRANTS_MAX, PREVIEW_LIFE_MAX, TASK_MEMORY_MIN_BYTES};
 use crate::preview::{Allowance, Preview, PreviewCommand, PreviewSettings, PreviewState};
 use crate::spec::{Egress, HttpRoute, ServiceSpec};
-use crate::version::ClusterVersion;
+use crate::state::Rule;
 
 impl ClusterState {
     pub fn previews(&self) -> impl Iterator<Item = &Arc<Preview>> {
@@ -84,10 +84,7 @@ impl Previews {
 
 impl Writer<'_> {
     pub(super) fn change_preview(&mut self, command: &PreviewCommand) -> Result<(), Rejection> {
-        if self.state.cluster_version() < ClusterVersion::V0_5 {
-            let message = "previews need version 0.5 on all managers; upgrade them first";
-            return Err(Rejection::Conflict(message.to_owned()));
-        }
+        self.state.require(Rule::Previews)?;
 
         match command {
             PreviewCommand::Deploy(update) => self.deploy_preview(update)?,

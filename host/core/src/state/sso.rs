@@ -5,7 +5,7 @@ use super::{ClusterState, Row, RowKey, Writer};
 use crate::access::{Identity, Provider, Session, Sso, SsoCommand, SsoRule};
 use crate::command::Rejection;
 use crate::limits::SSO_RULES_MAX;
-use crate::version::ClusterVersion;
+use crate::state::Rule;
 
 impl ClusterState {
     pub fn sso(&self) -> Arc<Sso> {
@@ -15,10 +15,7 @@ impl ClusterState {
 
 impl Writer<'_> {
     pub(super) fn change_sso(&mut self, command: &SsoCommand) -> Result<(), Rejection> {
-        if self.state.cluster_version() < ClusterVersion::V0_5 {
-            let message = "single sign-on needs version 0.5 on all managers; upgrade them first";
-            return Err(Rejection::Conflict(message.to_owned()));
-        }
+        self.state.require(Rule::SingleSignOn)?;
 
         match command {
             SsoCommand::SetProvider(provider) => self.set_provider(provider.as_deref()),

@@ -1,7 +1,6 @@
 //! Answers to which stack an object belongs. `ownership` and `founded_stack` write the records.
 mod conflict;
 mod founder;
-mod inferred;
 mod object;
 mod owners;
 

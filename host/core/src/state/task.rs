@@ -10,9 +10,9 @@ use crate::command::Rejection;
 use crate::id::{Index, NetworkId, NodeId, ServiceId, Slot, TaskId};
 use crate::limits;
 use crate::spec::TaskTemplate;
+use crate::state::Rule;
 use crate::task::{Health, TaskState, TaskStatus};
 use crate::time::{LeaderClock, Timestamp};
-use crate::version::ClusterVersion;
 
 use super::{ClusterState, NodeStatus, Writer};
 
@@ -131,8 +131,7 @@ impl ClusterState {
     /// Whether the task should be removed, but its node is down and cannot confirm that it has
     /// ended. If the node comes back, it stops every task that the cluster has removed.
     pub fn is_abandoned(&self, task: &Task) -> bool {
-        // Managers that run version 0.2 do not have this rule.
-        if self.cluster_version() < ClusterVersion::V0_3 || task.desired != TaskState::Remove {
+        if !self.follows(Rule::AbandonedTasks) || task.desired != TaskState::Remove {
             return false;
         }
         let node = task.node.and_then(|node| self.nodes.get(&node));
@@ -148,7 +147,7 @@ impl ClusterState {
         };
         let service = self.services.get(&task.service);
         let is_current = service.is_some_and(|s| s.template_version == task.template_version);
-        if !is_current || self.cluster_version() < ClusterVersion::V0_3 {
+        if !is_current || !self.follows(Rule::LostNodes) {
             return 0;
         }
 

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use crate::id::{Index, ServiceId};
 use crate::limits;
 use crate::spec::{Digest, Image, Placeholder, TaskTemplate};
-use crate::version::ClusterVersion;
+use crate::state::Rule;
 
 use super::{ClusterState, Node, Row, RowKey, Service, Task, Writer};
 
@@ -60,8 +60,7 @@ impl ClusterState {
             return Ok(Arc::clone(template));
         }
 
-        // Managers that run version 0.2 do not have this limit.
-        let limit = if self.cluster_version() < ClusterVersion::V0_3 {
+        let limit = if !self.follows(Rule::TaskTextLimit) {
             usize::MAX
         } else {
             limits::TASK_TEXT_BYTES_MAX
@@ -119,8 +118,7 @@ fn value_of(
 impl Writer<'_> {
     /// Stores the current template of a service, unless it is stored already.
     pub(super) fn keep_template(&mut self, id: ServiceId) {
-        // Managers that run version 0.2 store a template in each task.
-        if self.state.cluster_version() < ClusterVersion::V0_3 {
+        if !self.state.follows(Rule::SharedTemplates) {
             return;
         }
         let Some(service) = self.state.services.get(&id) else {

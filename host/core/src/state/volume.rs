@@ -10,8 +10,8 @@ use crate::copies::{ContinuousBackup, CopySet, CopySettings};
 use crate::id::{Index, NodeId, ServiceId, VolumeId};
 use crate::limits::VOLUME_SIZE_DEFAULT_BYTES;
 use crate::spec::{TaskTemplate, VolumeSpec};
+use crate::state::Rule;
 use crate::time::Timestamp;
-use crate::version::ClusterVersion;
 
 use super::{ClusterState, Row, RowKey, Task, Writer, find, validate};
 
@@ -81,7 +81,7 @@ impl Writer<'_> {
             return Err(find::no_such("node", node));
         }
 
-        let has_limit = self.state.cluster_version() >= ClusterVersion::V0_3;
+        let has_limit = self.state.follows(Rule::VolumeSizes);
         let volume = Volume {
             id,
             spec: spec.clone(),

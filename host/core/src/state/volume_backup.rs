@@ -33,7 +33,7 @@ impl Writer<'_> {
 
 impl ClusterState {
     fn check_backup(&self, volume: &Volume, backup: &ContinuousBackup) -> Result<(), Rejection> {
-        self.check_nodes_know("continuous backups")?;
+        self.check_copies_supported()?;
         if volume.as_snapshot().is_some() || volume.is_filling {
             return Err(Rejection::Conflict(format!(
                 "'{}' is a snapshot or is incomplete, so it cannot have a backup",

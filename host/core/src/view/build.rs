@@ -279,15 +279,14 @@ pub fn host_ports(service: &Service, task: &Task) -> Vec<PublishedPort> {
 }
 
 pub(super) fn node_endpoint(state: &ClusterState, node: &Node) -> NodeEndpoint {
-    let has_addresses = state.cluster_version() >= ClusterVersion::V0_3;
     NodeEndpoint {
         id: node.id,
         hostname: node.hostname.clone(),
         role: node.role,
         address: node.address,
         live: node.status == NodeStatus::Ready,
-        task_addresses: Some(task_addresses(state, node.id)),
-        public_addresses: has_addresses.then(|| node.public_addresses.clone()),
+        task_addresses: task_addresses(state, node.id),
+        public_addresses: node.public_addresses.clone(),
         answers_routes: state.answers_routes(node),
         is_drained: node.availability == crate::state::Availability::Drain,
         copies_modes: node.cluster_version() >= Some(ClusterVersion::V0_6),

@@ -12,7 +12,7 @@ use crate::id::{NetworkId, NodeId, ServiceId, Slot, TaskId};
 
 use super::{Backend, NodeEndpoint, NodeView, ServiceRoute, ViewDelta};
 
-/// A change of one row of a view. Since version 0.4.
+/// A change of one row of a view.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Patch(Edit);
@@ -80,8 +80,8 @@ impl NodeView {
             }
             Edit::Addresses(node, dropped, added) => {
                 let row = self.nodes.get_mut(&node).ok_or(MissingRow)?;
-                let addresses = Arc::make_mut(row).task_addresses.as_mut();
-                edit_addresses(addresses.ok_or(MissingRow)?, &dropped, &added);
+                let addresses = &mut Arc::make_mut(row).task_addresses;
+                edit_addresses(addresses, &dropped, &added);
             }
         }
         Ok(())
@@ -152,10 +152,10 @@ fn edit_backends(backends: &mut Vec<Backend>, dropped: &[TaskId], added: Vec<Bac
 /// Returns `None` if anything but the addresses of tasks differs.
 fn addresses_edit(old: &NodeEndpoint, new: &NodeEndpoint) -> Option<Edit> {
     let rest = |node: &NodeEndpoint| NodeEndpoint {
-        task_addresses: None,
+        task_addresses: Addresses::new(),
         ..node.clone()
     };
-    let (before, after) = (old.task_addresses.as_ref()?, new.task_addresses.as_ref()?);
+    let (before, after) = (&old.task_addresses, &new.task_addresses);
     if rest(old) != rest(new) {
         return None;
     }

@@ -27,6 +27,7 @@ pub(crate) struct Trial {
 impl Trial {
     pub(crate) fn new(nodes: usize) -> Self {
         let description = NodeDescription {
+            version: env!("CARGO_PKG_VERSION").to_owned(),
             memory_bytes: 1 << 30,
             cpu_millis: 1000,
             ..NodeDescription::default()
@@ -57,7 +58,10 @@ impl Trial {
                 self.apply(Command::ApplyPlan { changes })
                     .expect("a plan is never rejected");
             }
-            Event::Copies => _ = self.world.run_copies(),
+            Event::Copies => {
+                self.world.run_copies();
+                (self.replica, self.stored) = (self.world.state.clone(), self.world.state.clone());
+            }
             Event::Agents => self.run_agents(),
             Event::Repeat(service) => self.repeat_request(service),
             event => {

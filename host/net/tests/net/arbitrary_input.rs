@@ -55,7 +55,7 @@ proptest! {
             let _ = socket.send_to(datagram.payload, datagram.source);
         }
 
-        let header = StreamHeader { network, source, destination, task, capacity_bytes: None, first_bytes: 0, routed: None };
+        let header = StreamHeader { network, source, destination, task, capacity_bytes: minicloud_net::limits::PIPE_BYTES_DEFAULT, first_bytes: 0, routed: None };
         let delivered = switch.deliver(header).is_ok();
         prop_assert_eq!(delivered, is_for_second && destination == at(BLUE, 2, 80));
         prop_assert_eq!(listener.try_accept().unwrap().is_some(), delivered);

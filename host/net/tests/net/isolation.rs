@@ -133,7 +133,7 @@ async fn a_stream_from_another_node_must_match_the_network_and_address_of_its_ta
         source: at(BLUE, 50, 5),
         destination: at(BLUE, 1, 80),
         task: TaskId(1),
-        capacity_bytes: None,
+        capacity_bytes: minicloud_net::limits::PIPE_BYTES_DEFAULT,
         first_bytes: 0,
         routed: None,
     };

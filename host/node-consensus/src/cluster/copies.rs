@@ -9,7 +9,7 @@ use super::Cluster;
 use super::forward::Call;
 
 impl Cluster {
-    /// Returns at once. A manager that is unreachable, or has version 0.3 or older, lacks the event.
+    /// Returns at once. A manager that is unreachable lacks the event.
     pub fn report_copy(&self, node: NodeId, copy: SocketAddr) {
         self.add_copy_event(node, copy);
         self.notify_managers(|| Call::CopyRefused { node, copy });

@@ -31,9 +31,6 @@ pub(super) enum Call {
         node: NodeId,
         address: SocketAddr,
     },
-    RemoveManager {
-        node: NodeId,
-    },
     Demote {
         node: NodeId,
     },
@@ -45,12 +42,12 @@ pub(super) enum Call {
     },
     /// Asks how much space the disk of the manager has.
     Room,
-    /// The sender has refused a copy of this node. Since version 0.4.
+    /// The sender has refused a copy of this node.
     CopyRefused {
         node: NodeId,
         copy: SocketAddr,
     },
-    /// A node is receiving the view of this state. Since version 0.4.
+    /// A node is receiving the view of this state.
     KeepState {
         index: Index,
     },
@@ -173,9 +170,6 @@ impl ForwardService {
             }
             Call::AddManager { node, address } => {
                 reply(stream, cluster.add_as_leader(node, address).await).await
-            }
-            Call::RemoveManager { node } => {
-                reply(stream, cluster.remove_as_leader(node).await).await
             }
             Call::Demote { node } => reply(stream, cluster.demote_as_leader(node).await).await,
             Call::TransferLeadership => {

@@ -158,7 +158,6 @@ impl Cluster {
     }
 
     /// Returns how much space the disk of a manager has, or `None` if the manager does not answer.
-    /// Managers with version 0.2 cannot answer this.
     pub(super) async fn room_of(&self, manager: NodeId) -> Option<Room> {
         let answer = Call::Room.send(&self.shared.peers, manager);
         let answer: Answer<Room> = timeout(ANSWER_TIMEOUT, answer).await.ok()?;

@@ -229,19 +229,6 @@ impl Cluster {
             .await
     }
 
-    /// Waits until a node that is no longer a manager has left the membership of the log. Managers
-    /// with version 0.2 ask for this.
-    pub(super) async fn remove_as_leader(&self, node: NodeId) -> Result<(), Failed> {
-        let state = self.state_as_leader().await?;
-        let row = state.nodes.get(&node);
-        if row.is_some_and(|row| row.role == Role::Manager) {
-            let text = format!("node {node} is a manager");
-            return Err(Failed::Rejected(Rejection::Conflict(text)));
-        }
-
-        self.wait_removed(node).await
-    }
-
     async fn wait_removed(&self, node: NodeId) -> Result<(), Failed> {
         let has_left = |membership: &Membership| membership.get_node(&node).is_none();
         let still_votes = "the node is being demoted, but still votes; do not remove its data yet";

@@ -49,6 +49,14 @@ impl Cluster {
             .await
     }
 
+    /// Fails if the request must not enter the log.
+    pub(super) fn check_request(&self, request: &Request) -> Result<(), ProposeError> {
+        match self.state().held_back(&request.command) {
+            Some(reason) => Err(ProposeError::Unavailable(reason)),
+            None => check_size(request),
+        }
+    }
+
     pub(super) fn request(&self, command: Command) -> Request {
         let key = needs_key(&command)
             .then(|| RequestKey(self.shared.env.random.next_u64() % RANDOM_ID_END));
@@ -79,7 +87,7 @@ impl Cluster {
     }
 
     async fn propose_until_deadline(&self, request: &Request) -> Result<Applied, ProposeError> {
-        check_size(request)?;
+        self.check_request(request)?;
         let deadline = Instant::now() + PROPOSE_TIMEOUT;
         let repeat = if request.key.is_some() {
             Repeat::Always
@@ -313,7 +321,7 @@ fn needs_key(command: &Command) -> bool {
     )
 }
 
-pub(super) fn check_size(request: &Request) -> Result<(), ProposeError> {
+fn check_size(request: &Request) -> Result<(), ProposeError> {
     let bytes = frame::encoded_bytes(request).map_or(usize::MAX, |bytes| bytes + 1);
     if bytes > COMMAND_BYTES_MAX {
         let text = format!(

@@ -9,7 +9,6 @@ use std::time::Duration;
 
 use minicloud_core::id::{Index, NodeId};
 use minicloud_core::state::{ClusterState, NodeStatus, Role};
-use minicloud_core::version::ClusterVersion;
 use minicloud_node_base::backoff::Backoff;
 use openraft::ChangeMembers;
 use openraft::async_runtime::WatchReceiver;
@@ -72,12 +71,7 @@ fn next_step(state: &ClusterState, membership: &Membership, progress: &Progress)
             address: row.address,
         };
         match membership.get_node(&row.id) {
-            // A node with version 0.2 is not added here, because it may still have a log that it is
-            // about to delete. It asks to be added when it starts as a manager.
-            None if row.status == NodeStatus::Ready
-                && row.cluster_version() >= Some(ClusterVersion::V0_3)
-                && state.can_manage(row).is_ok() =>
-            {
+            None if row.status == NodeStatus::Ready && state.can_manage(row).is_ok() => {
                 return Some(Step::AddLearner(row.id, member));
             }
             None => {}

@@ -21,7 +21,7 @@ use minicloud_core::state::ClusterState;
 use openraft::raft::linearizable_read::LinearizerOption;
 use tokio::time::{Instant, timeout};
 
-use super::propose::{Failed, Repeat, check_size};
+use super::propose::{Failed, Repeat};
 use super::{Cluster, ProposeError};
 use crate::limits::{PROPOSE_TIMEOUT, UNCONFIRMED_READ_AGE_MAX};
 use crate::raft::LeaderTerm;
@@ -71,7 +71,7 @@ impl Cluster {
     }
 
     async fn confirm(&self, read: Unconfirmed, request: &Request) -> Result<Applied, Unapplied> {
-        check_size(request)?;
+        self.check_request(request)?;
         let deadline = Instant::now() + PROPOSE_TIMEOUT;
         let failed = match self.write(request.clone(), Some(read.term), deadline).await {
             Ok(outcome) => return Ok(outcome.map_err(ProposeError::from)?),

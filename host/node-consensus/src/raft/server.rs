@@ -11,7 +11,6 @@ use minicloud_core::state::{ClusterState, Row};
 use minicloud_node_transport::frame;
 use minicloud_node_transport::router::StreamService;
 use minicloud_node_transport::{BoxStream, Peer};
-use openraft::async_runtime::WatchReceiver;
 use openraft::raft::{AppendEntriesRequest, VoteRequest};
 use parking_lot::Mutex;
 use serde::Serialize;
@@ -133,7 +132,7 @@ impl RaftService {
     /// Fails if the candidate lacks entries that this node had when it was a manager before. openraft
     /// only compares the current logs.
     fn check_candidate(&self, candidacy: Candidacy) -> io::Result<VoteRequest<TypeConfig>> {
-        let request = candidacy.into_request(self.raft.metrics().borrow_watched().vote);
+        let request = candidacy.into_request();
         if request.last_log_id < self.confirmed {
             return Err(io::Error::other("the candidate lacks entries"));
         }

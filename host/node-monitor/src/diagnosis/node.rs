@@ -2,7 +2,6 @@
 use minicloud_client::types::Explanation;
 use minicloud_core::state::{Availability, Node, NodeStatus};
 use minicloud_core::units::format_size;
-use minicloud_core::version::ClusterVersion;
 
 use super::{Finding, Kind, Situation};
 use crate::limits::{DISK_AMPLE_BYTES, DISK_FREE_PERCENT_MIN};
@@ -214,8 +213,7 @@ impl Situation {
     }
 
     pub(super) fn is_silent(&self, node: &Node) -> bool {
-        node.cluster_version() >= Some(ClusterVersion::V0_4)
-            && !self.load.nodes.contains_key(&node.id)
+        !self.load.nodes.contains_key(&node.id)
     }
 
     /// Returns a sentence after a space, or nothing.

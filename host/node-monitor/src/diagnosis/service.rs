@@ -7,9 +7,8 @@ use minicloud_core::plan::missing_endpoint;
 use minicloud_core::state::{Service, Slot, Task, UpdateState};
 use minicloud_core::task::TaskState;
 use minicloud_core::units::format_size;
-use minicloud_core::version::ClusterVersion;
 
-use super::refusals::{Refusals, advice_for_egress};
+use super::refusals::Refusals;
 use super::{Finding, Kind, Situation};
 use crate::limits::{CRASH_RECOVERY, CRASH_WINDOW, MEMORY_PERCENT_MAX};
 use crate::text::{count, list, node_name, sentence};
@@ -38,7 +37,6 @@ impl Situation {
             self.of_errors(service),
             self.of_saturation(service),
             self.of_memory(service),
-            self.of_messages(service),
         ];
         let mut findings = Vec::from_iter(findings.into_iter().flatten());
         findings.extend(self.of_listeners(service));
@@ -385,27 +383,6 @@ impl Situation {
                 ),
             )
         })
-    }
-
-    /// A node before version 0.5 reports a connection that an egress rule has refused only in the status of its task.
-    fn of_messages(&self, service: &Service) -> Option<Finding> {
-        let is_old = |task: &Task| {
-            let node = task.node.and_then(|id| self.state.nodes.get(&id));
-            node.is_some_and(|node| node.cluster_version() < Some(ClusterVersion::V0_5))
-        };
-        let mut tasks = self.state.tasks_of_service(service.id);
-        let task = tasks.find(|task| {
-            self.state.serves(task) && task.status.message.contains("egress") && is_old(task)
-        })?;
-        Some(Finding::warning(
-            Kind::Refused,
-            format!(
-                "Task {} reports: {}.",
-                self.state.task_name(task),
-                task.status.message
-            ),
-            advice_for_egress(service, &task.status.message),
-        ))
     }
 }
 

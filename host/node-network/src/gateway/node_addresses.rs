@@ -49,7 +49,7 @@ impl NodeAddresses {
         let view = self.view.borrow().clone();
         for node in view.nodes.values() {
             addresses.insert(node.address.ip().to_canonical());
-            addresses.extend(node.public_addresses.iter().flatten().copied());
+            addresses.extend(&node.public_addresses);
         }
         Ok(addresses)
     }

@@ -3,7 +3,7 @@
 //!
 //! Each connection has one task and needs no locks. Chunks are passed on in both directions without
 //! copying them into another buffer. There is no timeout, because a connection can be idle for
-//! days. The ingress and the API use this for sockets, and the overlay for nodes with version 0.2.
+//! days. The ingress and the API use this for sockets.
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};

@@ -5,7 +5,6 @@ use minicloud_net::limits::{PIPE_BYTES_MAX, PIPE_BYTES_MIN};
 use minicloud_node_transport::BoxStream;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
-const ACCEPTED_WITHOUT_CREDIT: u8 = 0;
 const REFUSED: u8 = 1;
 const UNREACHABLE: u8 = 2;
 /// The capacity follows in four bytes.
@@ -17,8 +16,6 @@ pub(super) enum Reply {
     Accepted {
         capacity_bytes: usize,
     },
-    /// One of the two nodes has version 0.2.
-    AcceptedWithoutCredit,
     Refused,
     Unreachable,
 }
@@ -30,7 +27,6 @@ impl Reply {
                 let [a, b, c, d] = (capacity_bytes as u32).to_be_bytes();
                 stream.write_all(&[ACCEPTED, a, b, c, d]).await
             }
-            Reply::AcceptedWithoutCredit => stream.write_u8(ACCEPTED_WITHOUT_CREDIT).await,
             Reply::Refused => stream.write_u8(REFUSED).await,
             Reply::Unreachable => stream.write_u8(UNREACHABLE).await,
         }
@@ -45,7 +41,6 @@ impl Reply {
                 }
                 other => invalid(format!("invalid capacity of a connection: {other}")),
             },
-            ACCEPTED_WITHOUT_CREDIT => Ok(Reply::AcceptedWithoutCredit),
             REFUSED => Ok(Reply::Refused),
             UNREACHABLE => Ok(Reply::Unreachable),
             other => invalid(format!("invalid reply to a connection request: {other}")),

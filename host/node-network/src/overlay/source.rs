@@ -95,11 +95,7 @@ impl Source {
             return true;
         }
 
-        let Some(task_addresses) = &node.task_addresses else {
-            // A leader with version 0.2 does not send the addresses.
-            return true;
-        };
-        match (task_addresses.get(&self.network), self.address) {
+        match (node.task_addresses.get(&self.network), self.address) {
             (Some(addresses), IpAddr::V4(address)) => addresses.binary_search(&address).is_ok(),
             _ => false,
         }

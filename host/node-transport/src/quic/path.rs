@@ -29,7 +29,7 @@ const LONG_HEADER: u8 = 0x80;
 /// What a probe has found.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Path {
-    /// Too few answers arrived for a conclusion. Nodes up to version 0.3 answer no small packets.
+    /// Too few answers arrived for a conclusion.
     Unknown,
     /// Large packets reach the peer. They may still be lost in the other direction.
     Open,

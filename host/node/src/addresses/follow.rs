@@ -15,8 +15,8 @@ use minicloud_core::egress::Scope;
 
 use super::{Addresses, InterfaceAddress};
 
-/// The interface of an address that a node of version 0.3 or older had lost before its upgrade.
-const UNKNOWN_INTERFACE: &str = "";
+/// The interface of an address that the node has lost without knowing its interface.
+pub(crate) const UNKNOWN_INTERFACE: &str = "";
 
 /// When a node looks at the addresses of its machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -73,31 +73,6 @@ pub(crate) fn follow(
     followed
 }
 
-/// Returns what a node of version 0.3 or older has presumably seen. It has not stored that.
-pub(crate) fn presumably_seen(
-    addresses: Addresses,
-    now: &[InterfaceAddress],
-) -> Vec<InterfaceAddress> {
-    let is_behind_nat = |ip: IpAddr| {
-        let has_public_address = now.iter().any(|own| is_public(own.ip()));
-        ip != addresses.listen.ip() && is_public(ip) && !has_public_address
-    };
-    // A separate address for published ports is often a floating one, which comes and goes.
-    let may_float = |ip: IpAddr| {
-        ip == addresses.ingress && ip != addresses.listen.ip() && ip != addresses.advertise.ip()
-    };
-
-    let mut seen = Vec::new();
-    for ip in addresses.changeable_ips() {
-        match find(now, ip) {
-            Some(own) => seen.push(own.clone()),
-            None if is_behind_nat(ip) || may_float(ip) => {}
-            None => seen.push(InterfaceAddress::new(UNKNOWN_INTERFACE, ip.into())),
-        }
-    }
-    seen
-}
-
 pub(crate) fn find(addresses: &[InterfaceAddress], ip: IpAddr) -> Option<&InterfaceAddress> {
     addresses.iter().find(|address| address.ip() == ip)
 }
@@ -139,7 +114,7 @@ fn on_a_new_interface(
     (is_public(old.ip()) || !is_public(only.ip())).then(|| only.ip())
 }
 
-fn is_public(ip: IpAddr) -> bool {
+pub(crate) fn is_public(ip: IpAddr) -> bool {
     Scope::of(ip) == Scope::Public
 }
 
@@ -150,6 +125,7 @@ mod tests {
     use super::Moment::{Running, Starting};
     use super::*;
     use crate::addresses::DnsListen;
+    use crate::migrate::addresses::presumably_seen;
 
     /// Reads a list such as `eth0=10.0.0.1/24 eth1=fd00::1/64`.
     fn machine(text: &str) -> Vec<InterfaceAddress> {

@@ -10,6 +10,7 @@
 //! A user is looked up with a linearizable read for each request, so a change counts at once on all managers.
 mod audit;
 mod images;
+mod old_client;
 mod redact;
 mod roles;
 
@@ -75,6 +76,11 @@ pub(super) async fn authorize(
     mut request: Request,
     next: Next,
 ) -> Response {
+    if let Err(error) = old_client::check(request.method(), request.headers()) {
+        discard(request.into_body());
+        return error.into_response();
+    }
+
     let need = shared.roles.of(request.method(), path.as_str());
     let origin = request.extensions_mut().remove::<Origin>();
     if origin.is_none() && need.is_open_to_workers && shared.cluster.get().is_none() {

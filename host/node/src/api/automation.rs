@@ -10,7 +10,6 @@ use minicloud_core::state::ClusterState;
 
 use super::error::ApiError;
 use super::extract::Body;
-use super::monitor::settings::check_version;
 use super::task::node_name;
 use super::{Context, State};
 use crate::manager::monitor::calculate;
@@ -112,7 +111,6 @@ pub(super) async fn rebalance(
     Body(request): Body<Rebalance>,
 ) -> Result<Json<Vec<PlannedMove>>, ApiError> {
     let (state, now) = (api.read().await?, api.clock.now());
-    check_version(&state, "rebalancing needs")?;
     if state.running_upgrade().is_some() {
         return Err(ApiError::conflict(
             "an upgrade is in progress; rebalance after its end",
@@ -149,7 +147,6 @@ fn describe(state: &ClusterState, Move { task, from, to, .. }: Move) -> PlannedM
 }
 
 fn find(state: &ClusterState, name: &str) -> Result<ServiceId, ApiError> {
-    check_version(state, "runs and schedules need")?;
     Ok(state.find_service(name)?.id)
 }
 

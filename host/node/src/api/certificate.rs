@@ -7,7 +7,6 @@ use minicloud_client::types::{AddCertificate, CertificateDetail, Changed, Create
 use minicloud_core::certificate::{CertificateChange, Source};
 use minicloud_core::state::ClusterState;
 use minicloud_core::time::Timestamp;
-use minicloud_core::version::ClusterVersion;
 
 use super::error::ApiError;
 use super::extract::Body;
@@ -65,7 +64,7 @@ pub(super) async fn add(
     Body(request): Body<AddCertificate>,
 ) -> Result<Json<Created>, ApiError> {
     let state = api.read().await?;
-    let store = store(&api, &state)?;
+    let store = store(&api)?;
     let now = api.clock.now();
     let (chain, key) = validate::check_certificate(&request, now)?;
     let mut warnings = Vec::from_iter(chain.warning.clone());
@@ -125,7 +124,7 @@ pub(super) async fn remove(
     Path(name): Path<String>,
 ) -> Result<Json<Changed>, ApiError> {
     let state = api.read().await?;
-    let store = store(&api, &state)?;
+    let store = store(&api)?;
     let row = state.find_certificate(&name)?;
     let index = store.change(CertificateChange::Remove(row.id)).await?;
     api.record("cert rm", &row.name).await;
@@ -148,10 +147,7 @@ pub(super) async fn remove(
 )]
 pub(super) async fn authority(api: State) -> Result<Json<CertificateDetail>, ApiError> {
     let state = api.read().await?;
-    let row = store(&api, &state)?
-        .authority()
-        .await
-        .map_err(unavailable)?;
+    let row = store(&api)?.authority().await.map_err(unavailable)?;
     Ok(Json(detail(
         &state,
         &state.route_hosts(),
@@ -160,14 +156,7 @@ pub(super) async fn authority(api: State) -> Result<Json<CertificateDetail>, Api
     )))
 }
 
-/// Every request that writes a certificate needs the store, so this checks the cluster version.
-pub(super) fn store(api: &Shared, state: &ClusterState) -> Result<CertificateStore, ApiError> {
-    if state.cluster_version() < ClusterVersion::V0_3 {
-        return Err(ApiError::conflict(
-            "certificates need version 0.3 on all managers; upgrade them first",
-        ));
-    }
-
+pub(super) fn store(api: &Shared) -> Result<CertificateStore, ApiError> {
     Ok(CertificateStore {
         cluster: api.cluster()?,
         peers: api.peers.clone(),

@@ -18,7 +18,6 @@ use tokio::time::timeout;
 use tracing::warn;
 use utoipa::IntoParams;
 
-use super::client_version::ClientVersion;
 use super::error::ApiError;
 use super::extract::Params;
 use super::{Context, State};
@@ -289,9 +288,8 @@ pub(super) struct Force {
 )]
 pub(super) async fn leave(
     api: State,
-    client: ClientVersion,
     Params(Force { force }): Params<Force>,
-) -> Result<Json<Option<Left>>, ApiError> {
+) -> Result<Json<Left>, ApiError> {
     let mut warnings = Vec::new();
     if let Some(cluster) = api.cluster.get()
         && !was_demoted(&api).await
@@ -310,10 +308,7 @@ pub(super) async fn leave(
     }
 
     api.stop.cancel();
-    // A client of version 0.2 reads only `null`.
-    Ok(Json(
-        (client > ClientVersion::V0_2).then_some(Left { warnings }),
-    ))
+    Ok(Json(Left { warnings }))
 }
 
 /// Whether this node was demoted or removed a moment ago and has not noticed it yet. Only the other

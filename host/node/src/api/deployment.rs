@@ -18,7 +18,6 @@ use minicloud_client::types::{
 use minicloud_core::deployment::{Deployment, DeploymentCommand, Step};
 use minicloud_core::id::{DeploymentId, ServiceId};
 use minicloud_core::state::ClusterState;
-use minicloud_core::version::ClusterVersion;
 use tokio::time::{sleep, timeout};
 
 use super::access::Caller;
@@ -43,7 +42,7 @@ pub(super) async fn list(
     Path(stack): Path<String>,
     Params(query): Params<DeploymentQuery>,
 ) -> Result<Json<Vec<DeploymentSummary>>, ApiError> {
-    let mut state = read(&api).await?;
+    let mut state = api.read().await?;
     if let Some((id, after)) = query.id.zip(query.after) {
         let cluster = api.cluster()?;
         let mut changes = cluster.changes();
@@ -222,19 +221,8 @@ pub(super) async fn run(shared: Arc<Shared>) {
     }
 }
 
-/// An old cluster answers like an old node, so that clients need only one way to recognise both.
-async fn read(api: &Context) -> Result<ClusterState, ApiError> {
-    let state = api.read().await?;
-    if state.cluster_version() < ClusterVersion::V0_5 {
-        return Err(ApiError::not_found(
-            "deployments need version 0.5 on all managers; upgrade them first",
-        ));
-    }
-    Ok(state)
-}
-
 async fn read_own(api: &Context, stack: &str) -> Result<ClusterState, ApiError> {
-    let state = read(api).await?;
+    let state = api.read().await?;
     api.check(|grants| grants.check_deploys(&state, stack))?;
     Ok(state)
 }

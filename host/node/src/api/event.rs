@@ -15,7 +15,6 @@ use tokio::sync::mpsc;
 use tokio::time::sleep;
 
 use super::Context;
-use super::client_version::ClientVersion;
 use super::error::ApiError;
 use super::extract::Params;
 use super::{State, lines};
@@ -39,11 +38,10 @@ use super::{State, lines};
 )]
 pub(super) async fn events(
     api: State,
-    client: ClientVersion,
     Params(query): Params<EventQuery>,
 ) -> Result<Response, ApiError> {
     let cluster = api.cluster()?;
-    let filter = Filter::new(&query, client)?;
+    let filter = Filter::new(&query)?;
     let begin = match (query.from_index, query.since_ms) {
         (Some(index), _) => Begin::Index(Index(index)),
         (None, Some(since)) => Begin::Time(Timestamp(since)),
@@ -106,7 +104,6 @@ async fn send_events(
 /// Selects events. An empty list matches every event.
 #[derive(Debug)]
 struct Filter {
-    client: ClientVersion,
     since: Timestamp,
     until: Timestamp,
     types: Vec<Subject>,
@@ -116,13 +113,12 @@ struct Filter {
 }
 
 impl Filter {
-    fn new(query: &EventQuery, client: ClientVersion) -> Result<Filter, ApiError> {
+    fn new(query: &EventQuery) -> Result<Filter, ApiError> {
         let mut types = Vec::new();
         for name in split(&query.types) {
             types.push(parse_type(&name)?);
         }
         Ok(Filter {
-            client,
             since: Timestamp(query.since_ms.unwrap_or(0)),
             until: Timestamp(query.until_ms.unwrap_or(u64::MAX)),
             types,
@@ -137,7 +133,6 @@ impl Filter {
             selected.is_empty() || name.is_some_and(|name| selected.iter().any(|one| one == name))
         };
         (self.since..=self.until).contains(&event.at_ms)
-            && self.client.knows(event.subject)
             && (self.types.is_empty() || self.types.contains(&event.subject))
             && is_selected(&self.actions, Some(&event.action))
             && is_selected(&self.services, event.service.as_deref())

@@ -21,10 +21,8 @@ pub(super) async fn to_manager(api: &Shared, kind: StreamKind, request: Request)
 
     match sending.await {
         Some(response) => response.map(Body::new),
-        None => ApiError::unavailable(
-            "no manager with version 0.4 or later has answered this worker; see 'minicloud info'",
-        )
-        .into_response(),
+        None => ApiError::unavailable("no manager has answered this worker; see 'minicloud info'")
+            .into_response(),
     }
 }
 

@@ -9,7 +9,6 @@ use minicloud_core::command::Command;
 use minicloud_core::id::NetworkId;
 use minicloud_core::spec::{EgressRule, NetworkSpec};
 use minicloud_core::state::{ClusterState, Network};
-use minicloud_service_spec::check_name_version;
 
 use super::State;
 use super::error::ApiError;
@@ -55,7 +54,6 @@ pub(super) async fn create(
 
     let id = NetworkId(api.random_id());
     let decide = |state: &ClusterState| {
-        check_name_version(state, &request.name)?;
         let subnet = match request.subnet {
             None => subnet_outside_rules(state, &request.avoid)?,
             subnet => subnet,

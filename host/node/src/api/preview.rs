@@ -93,7 +93,6 @@ pub(super) async fn deploy(
 ) -> Result<Json<PreviewSummary>, ApiError> {
     let state = api.read().await?;
     api.check(|grants| grants.check_previews(&state, &origin))?;
-    state.check_nodes_have_0_5("a preview")?;
 
     let old = state.preview_named(&format!("{origin}-{}", request.name));
     if let Some(old) = old.filter(|old| old.origin == origin && request.id == Some(old.deployment))
@@ -197,9 +196,6 @@ pub(super) async fn allow(
     Path(stack): Path<String>,
     Body(allowance): Body<Allowance>,
 ) -> Result<Json<Changed>, ApiError> {
-    let state = api.read().await?;
-    state.check_nodes_have_0_5("a preview")?;
-
     let mut changed = api
         .commit(
             PreviewCommand::Allow {

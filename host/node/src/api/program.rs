@@ -9,7 +9,6 @@ use minicloud_core::command::Command;
 use minicloud_core::plan::upgrade::{Action, next};
 use minicloud_core::state::ClusterState;
 use minicloud_core::upgrade::{Order, Phase, Upgrade, is_newer};
-use minicloud_core::version::ClusterVersion;
 use minicloud_node_consensus::cluster::ProposeError;
 use tokio_util::io::StreamReader;
 
@@ -146,19 +145,14 @@ fn check_cluster(state: &ClusterState) -> Result<(), ApiError> {
     }
 
     for node in state.nodes.values() {
-        let (name, version) = (&node.hostname, &node.description.version);
+        let name = &node.hostname;
         if !node.is_ready() {
             return Err(ApiError::conflict(format!(
                 "node {name} is not ready; start it, or remove it with 'minicloud node rm'"
             )));
         }
-        if node.cluster_version() < Some(ClusterVersion::V0_4) {
-            return Err(ApiError::conflict(format!(
-                "node {name} runs {version}, which cannot upgrade itself; replace its binary by hand"
-            )));
-        }
     }
-    Ok(state.check_nodes_know("upgrades with one command")?)
+    Ok(())
 }
 
 fn summary(state: &ClusterState, upgrade: &Upgrade) -> UpgradeProgress {

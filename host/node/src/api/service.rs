@@ -19,13 +19,11 @@ use minicloud_client::types::{
     ServiceDetail, ServiceSummary, ServiceUsage, ServiceVip, UpdateService,
 };
 use minicloud_core::command::Command;
-use minicloud_core::deployment::STACK_LABEL;
 use minicloud_core::id::{Index, ServiceId};
 use minicloud_core::plan::missing_endpoint;
 use minicloud_core::state::{ClusterState, Object, Service};
-use minicloud_service_spec::{self as spec, egress_network};
+use minicloud_service_spec::{self as spec};
 
-use super::client_version::ClientVersion;
 use super::deployment::rerun;
 use super::error::ApiError;
 use super::extract::Body;
@@ -46,10 +44,7 @@ pub(super) use declare::{__path_check, __path_declare, check, declare, described
     summary = "List the services",
     responses((status = 200, body = Vec<ServiceSummary>), ApiError)
 )]
-pub(super) async fn list(
-    api: State,
-    client: ClientVersion,
-) -> Result<Json<Vec<ServiceSummary>>, ApiError> {
+pub(super) async fn list(api: State) -> Result<Json<Vec<ServiceSummary>>, ApiError> {
     let state = api.read().await?;
     let mut services: Vec<&Arc<Service>> = state
         .services
@@ -61,7 +56,6 @@ pub(super) async fn list(
     let mut summaries =
         Vec::from_iter(services.into_iter().map(|service| summary(&state, service)));
     for summary in &mut summaries {
-        client.adapt_routes(&mut summary.routes);
         api.redact_summary(&state, summary);
     }
     Ok(Json(summaries))
@@ -90,9 +84,8 @@ pub(super) async fn create(
 
     let id = ServiceId(api.random_id());
     let decide = async |state: ClusterState| {
-        let (mut request, mut warnings) = (request.clone(), image_warnings.clone());
-        warnings.extend(egress_network::ignore_in_create(&state, &mut request));
-        let spec = spec::create(&state, request, image.clone(), defaults.clone())?;
+        let mut warnings = image_warnings.clone();
+        let spec = spec::create(&state, request.clone(), image.clone(), defaults.clone())?;
         spec::check_version(&state, &spec)?;
         check_fallback(&api, &state, &spec).await?;
         sql::check_token(&api, &spec)?;
@@ -122,7 +115,6 @@ pub(super) async fn create(
 )]
 pub(super) async fn inspect(
     api: State,
-    client: ClientVersion,
     Path(name): Path<String>,
 ) -> Result<Json<ServiceDetail>, ApiError> {
     let state = api.read().await?;
@@ -160,13 +152,6 @@ pub(super) async fn inspect(
         version: service.version,
     };
 
-    client.adapt_routes(&mut detail.summary.routes);
-    for spec in [&mut detail.spec]
-        .into_iter()
-        .chain(&mut detail.previous_spec)
-    {
-        client.adapt_routes(&mut spec.routes);
-    }
     api.redact_detail(&state, &mut detail);
     Ok(Json(detail))
 }
@@ -183,7 +168,6 @@ pub(super) async fn inspect(
 )]
 pub(super) async fn update(
     api: State,
-    client: ClientVersion,
     Path(name): Path<String>,
     Body(request): Body<UpdateService>,
 ) -> Result<Json<Changed>, ApiError> {
@@ -200,15 +184,11 @@ pub(super) async fn update(
     let decide = async |state: ClusterState| {
         let service = state.find_service(&name)?;
         api.check_owns(&state, Object::service(service))?;
-        let mut request = request.clone();
-        let ignored = egress_network::ignore_in_update(&state, &mut request);
-        let mut spec = spec::update(&state, service, &request, image.clone())?;
-        client.restore_rules(&mut spec.routes, &service.spec.routes);
+        let spec = spec::update(&state, service, &request, image.clone())?;
         spec::check_version(&state, &spec)?;
         check_fallback(&api, &state, &spec).await?;
         sql::check_token(&api, &spec)?;
         let mut warnings = [image_warnings.clone(), spec::warnings(&state, &spec)].concat();
-        warnings.extend(ignored);
         warnings.extend((image.clone()).and_then(|(_, new)| spec::health_warning(&spec, new)));
         let command = Command::UpdateService {
             id: service.id,
@@ -236,19 +216,12 @@ pub(super) async fn update(
 )]
 pub(super) async fn rollback(
     api: State,
-    client: ClientVersion,
     Path(name): Path<String>,
     Body(request): Body<RollbackService>,
 ) -> Result<Json<Changed>, ApiError> {
     let decide = async |state: ClusterState| {
         let service = state.find_service(&name)?;
         api.check_owns(&state, Object::service(service))?;
-        // An old `deploy` begins by taking back each update that is in progress.
-        if let Some(stack) = service.spec.labels.get(STACK_LABEL)
-            && client < ClientVersion::Current
-        {
-            state.check_not_deploying(stack)?;
-        }
         let mut warnings = Vec::new();
         if let Some(previous) = &service.previous_spec {
             api.check_restricted_rollback(Some(&service.spec), previous)?;

@@ -8,8 +8,6 @@ use minicloud_core::copies::CopiesCommand;
 use minicloud_core::id::Index;
 use minicloud_core::preview::PreviewCommand;
 use minicloud_core::spec::RouteClientsChange;
-use minicloud_core::state::ClusterState;
-use minicloud_core::version::ClusterVersion;
 use minicloud_service_spec::authorities::check_authorities;
 
 use super::State;
@@ -51,12 +49,6 @@ pub(super) async fn change(
 ) -> Result<Json<Changed>, ApiError> {
     request.egress = check_authorities(&request.egress)?;
     check_acme(&mut request.acme)?;
-    let state = api.read().await?;
-    if state.cluster_version() < ClusterVersion::V0_3 {
-        return Err(ApiError::conflict(
-            "'minicloud update' needs version 0.3 on all managers; upgrade them first",
-        ));
-    }
 
     let changes_routes = !request.https.is_empty()
         || !request.route_clients.is_empty()
@@ -70,20 +62,10 @@ pub(super) async fn change(
     }
     let mut warnings = Vec::new();
     if !request.route_clients.is_empty() {
-        warnings = client_warnings(&state, &request.route_clients);
+        warnings = client_warnings(&request.route_clients);
         commands.push(Command::UpdateRouteClients(request.route_clients));
     }
     if !request.volumes.is_empty() {
-        if state.cluster_version() < ClusterVersion::V0_4 {
-            state.check_copies_supported()?;
-        }
-        if request.volumes.keep_deleted_ms.is_some()
-            && state.cluster_version() < ClusterVersion::V0_5
-        {
-            return Err(ApiError::conflict(
-                "keeping removed volumes needs version 0.5 on all managers; upgrade them first",
-            ));
-        }
         commands.push(Command::ChangeCopies(CopiesCommand::SetDefaults(
             request.volumes,
         )));
@@ -92,7 +74,6 @@ pub(super) async fn change(
         commands.push(CertificateChange::Configure(request.acme).into());
     }
     if request.rebalance.is_some() || request.rebalance_after_ms.is_some() {
-        monitor::settings::check_version(&state, "rebalancing needs")?;
         commands.push(Command::Automate(AutomationCommand::Rebalance {
             is_automatic: request.rebalance,
             delay_ms: request.rebalance_after_ms,
@@ -100,7 +81,6 @@ pub(super) async fn change(
     }
 
     if let Some(domain) = &request.preview_domain {
-        state.check_nodes_have_0_5("a preview")?;
         let domain = domain
             .trim_start_matches("*.")
             .trim_end_matches('.')
@@ -108,8 +88,7 @@ pub(super) async fn change(
         commands.push(PreviewCommand::SetDomain(domain).into());
     }
     commands.extend(
-        monitor::settings::commands(&api, &state, request.monitoring, request.notify.clone())
-            .await?,
+        monitor::settings::commands(&api, request.monitoring, request.notify.clone()).await?,
     );
 
     // If one setting is invalid, none changes. The URL of a webhook can have created the key for secrets.
@@ -128,26 +107,12 @@ pub(super) async fn change(
     Ok(Json(Changed { index, warnings }))
 }
 
-fn client_warnings(state: &ClusterState, change: &RouteClientsChange) -> Vec<String> {
+fn client_warnings(change: &RouteClientsChange) -> Vec<String> {
     let mut warnings = Vec::new();
     let ranges = change.trusted_proxies.iter().chain(&change.proxy_protocol);
     if let Some(range) = ranges.flatten().find(|range| range.is_everything()) {
         warnings.push(format!(
             "with {range}, everyone who reaches a node can claim any address; name only your proxies, or use a firewall"
-        ));
-    }
-
-    let mut outdated = Vec::new();
-    for node in state.nodes.values() {
-        let version = node.cluster_version();
-        if state.answers_routes(node) && version.is_some_and(|v| v < ClusterVersion::V0_4) {
-            outdated.push(node.hostname.as_str());
-        }
-    }
-    if !outdated.is_empty() {
-        warnings.push(format!(
-            "these nodes ignore the proxies and the rate limit until you upgrade them to version 0.4: {}",
-            outdated.join(", ")
         ));
     }
     warnings

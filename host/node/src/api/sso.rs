@@ -7,7 +7,6 @@ use minicloud_client::types::{Changed, SetProvider, SignedIn, SsoName, SsoSummar
 use minicloud_core::access::{SsoCommand, SsoRule};
 use minicloud_core::limits::DASHBOARD_SESSION_LIFE;
 use minicloud_core::state::ClusterState;
-use minicloud_core::version::ClusterVersion;
 use minicloud_service_spec::authorities::authority_problem;
 
 use super::certificate::store;
@@ -73,7 +72,7 @@ pub(super) async fn set_provider(
     api: State,
     Body(request): Body<SetProvider>,
 ) -> Result<Json<Changed>, ApiError> {
-    let state = read(&api).await?;
+    let state = api.read().await?;
     let redirect_url = redirect_url(&api, &state, request.redirect_url.as_deref()).await?;
     let life_ms = request
         .session_life_ms
@@ -102,7 +101,7 @@ pub(super) async fn set_provider(
         .client_secret
         .as_ref()
         .map(|secret| secret.0.trim_ascii());
-    let sealed = store(&api, &state)?.seal(secret.unwrap_or_default()).await;
+    let sealed = store(&api)?.seal(secret.unwrap_or_default()).await;
     let sealed = sealed.map_err(|error| ApiError::unavailable(error.to_string()))?;
     new.client_secret = secret.map(|_| sealed);
     api.commit(SsoCommand::SetProvider(Some(Box::new(new))).into())
@@ -119,7 +118,7 @@ pub(super) async fn set_provider(
     responses((status = 200, body = Changed), ApiError)
 )]
 pub(super) async fn remove_provider(api: State) -> Result<Json<Changed>, ApiError> {
-    read(&api).await?;
+    api.read().await?;
     api.commit(SsoCommand::SetProvider(None).into()).await
 }
 
@@ -137,7 +136,7 @@ pub(super) async fn put_rule(
     api: State,
     Body(rule): Body<SsoRule>,
 ) -> Result<Json<Changed>, ApiError> {
-    let state = read(&api).await?;
+    let state = api.read().await?;
     let mut changed = api.commit(SsoCommand::PutRule(rule).into()).await?;
     if state.sso().provider.is_none() {
         changed
@@ -161,7 +160,7 @@ pub(super) async fn remove_rule(
     api: State,
     Params(query): Params<SsoName>,
 ) -> Result<Json<Changed>, ApiError> {
-    read(&api).await?;
+    api.read().await?;
     api.commit(SsoCommand::RemoveRule { who: query.name }.into())
         .await
 }
@@ -180,7 +179,7 @@ pub(super) async fn revoke(
     api: State,
     Params(query): Params<SsoName>,
 ) -> Result<Json<Changed>, ApiError> {
-    let state = read(&api).await?;
+    let state = api.read().await?;
     let mut people = state
         .signed_in(api.clock.now())
         .filter_map(|session| session.identity.as_ref());
@@ -191,16 +190,6 @@ pub(super) async fn revoke(
         query.name.to_ascii_lowercase()
     };
     api.commit(SsoCommand::Revoke { name }.into()).await
-}
-
-async fn read(api: &Context) -> Result<ClusterState, ApiError> {
-    let state = api.read().await?;
-    if state.cluster_version() < ClusterVersion::V0_5 {
-        return Err(ApiError::conflict(
-            "single sign-on needs version 0.5 on all managers; upgrade them first",
-        ));
-    }
-    Ok(state)
 }
 
 async fn redirect_url(

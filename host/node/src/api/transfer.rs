@@ -6,7 +6,6 @@ use axum::response::Response;
 use bytes::Bytes;
 use minicloud_client::image::{ImageDefaults, Reference};
 use minicloud_client::types::{ImageDetail, Login, Transfer, TransferImage};
-use minicloud_core::image_sections;
 use minicloud_core::spec::{Digest, Image};
 use minicloud_node_registry::{Found, OciError, Passed, Remote, route};
 use tokio::sync::watch;
@@ -16,7 +15,7 @@ use super::error::ApiError;
 use super::extract::Body;
 use super::{Context, State, image, lines};
 use crate::limits::TRANSFER_INTERVAL;
-use crate::worker::images::{ImageError, Named};
+use crate::worker::images::Named;
 
 #[utoipa::path(
     post,
@@ -101,26 +100,7 @@ pub(super) async fn resolve(
 ) -> Result<(Image, ImageDefaults, Vec<String>), ApiError> {
     let (image, defaults, warnings) = find(api, image, shown).await?;
     api.check_image(&image.name, image.digest)?;
-    check_nodes_can_run(api, image.digest).await?;
     Ok((image, defaults, warnings))
-}
-
-/// An older node would run the component without its files.
-async fn check_nodes_can_run(api: &Context, digest: Digest) -> Result<(), ApiError> {
-    let state = api.read().await?;
-    let files = state.check_nodes_know("images with files");
-    let programs = state.check_nodes_run_programs();
-    if files.is_ok() && programs.is_ok() {
-        return Ok(());
-    }
-
-    let image = tokio::fs::read(api.images.ensure(digest).await?).await;
-    let image = image.map_err(ImageError::from)?;
-    match image_sections::split(&image) {
-        Ok(Some(sections)) if sections.root.is_some() => Ok(programs?),
-        Ok(Some(sections)) if sections.files.is_some() => Ok(files?),
-        _ => Ok(()),
-    }
 }
 
 async fn find(

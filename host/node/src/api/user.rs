@@ -16,7 +16,6 @@ use minicloud_core::id::UserId;
 use minicloud_core::limits::LOGIN_TOKEN_LIFE;
 use minicloud_core::state::ClusterState;
 use minicloud_core::time::Timestamp;
-use minicloud_core::version::ClusterVersion;
 use minicloud_node_consensus::cluster::ProposeError;
 use minicloud_node_transport::identity::{IdentityError, certificate_from_pem, fingerprint};
 use minicloud_node_transport::users::{LoginToken, UserCertificate, create_authority};
@@ -60,11 +59,6 @@ pub(super) async fn create(
     Body(request): Body<CreateUser>,
 ) -> Result<Json<ChangedUser>, ApiError> {
     let state = api.read().await?;
-    if state.cluster_version() < ClusterVersion::V0_4 {
-        return Err(ApiError::conflict(
-            "users need version 0.4 on all managers; upgrade them first",
-        ));
-    }
 
     let mut user = User::default();
     (user.id, user.name, user.grants) = (UserId(api.random_id()), request.name, request.grants);
@@ -237,12 +231,6 @@ async fn put(
     };
     let public = super::public_address::for_login(&api.cluster()?.state(), api.own_id());
     changed.address = public.unwrap_or_else(|| api.peers.local().address().to_string());
-
-    if user.grants.has_previews() {
-        api.cluster()?
-            .state()
-            .check_nodes_have_0_5("a user for previews")?;
-    }
 
     let id = user.id;
     api.change(AccessCommand::PutUser(user).into()).await?;

@@ -19,10 +19,10 @@ use axum::extract::Path;
 use futures::future::join_all;
 use minicloud_client::types::{CreateVolume, Created, VolumeBackup, VolumeDetail, VolumeSummary};
 use minicloud_core::command::Command;
+use minicloud_core::copies::CopiesCommand;
 use minicloud_core::id::VolumeId;
 use minicloud_core::spec::VolumeSpec;
 use minicloud_core::state::{ClusterState, Volume};
-use minicloud_service_spec::check_name_version;
 
 use super::error::ApiError;
 use super::extract::Body;
@@ -73,7 +73,6 @@ pub(super) async fn create(
 
     let id = VolumeId(api.random_id());
     let decide = |state: &ClusterState| {
-        check_name_version(state, &request.name)?;
         let spec = VolumeSpec {
             name: request.name.clone(),
             labels: request.labels.clone(),
@@ -84,7 +83,10 @@ pub(super) async fn create(
             return Ok((create, None));
         }
 
-        let configure = copies::configure(state, id, request.replication.clone())?;
+        let configure = Command::ChangeCopies(CopiesCommand::Configure {
+            volume: id,
+            change: request.replication.clone(),
+        });
         state.rehearse(&[create.clone(), configure.clone()])?;
         Ok((create, Some(configure)))
     };

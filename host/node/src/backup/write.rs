@@ -9,7 +9,6 @@ use minicloud_client::types::{BackupSummary, ExportVolume};
 use minicloud_core::id::{NodeId, VolumeId};
 use minicloud_core::spec::Digest;
 use minicloud_core::state::ClusterState;
-use minicloud_core::version::ClusterVersion;
 use minicloud_node_transport::frame;
 use minicloud_node_transport::peers::Peers;
 use tar::{Archive, Builder, Header};
@@ -18,8 +17,8 @@ use tokio::runtime::Handle;
 use tokio_util::io::{StreamReader, SyncIoBridge};
 
 use crate::manager::seal::SealKey;
+use crate::worker::volumes::LocalVolumes;
 use crate::worker::volumes::work::{Job, Work, pieces};
-use crate::worker::volumes::{self, LocalVolumes};
 
 /// What a backup contains.
 pub struct Contents {
@@ -84,22 +83,16 @@ pub fn write(contents: Contents, output: impl Write) -> io::Result<()> {
     archive.into_inner()?.flush()
 }
 
-/// Returns the archive of a volume. A node before version 0.4 takes no snapshot, and explains no failure.
 async fn request(
     state: &ClusterState,
     peers: &Peers,
     node: NodeId,
     volume: VolumeId,
-) -> io::Result<Box<dyn AsyncRead + Unpin>> {
-    let version = state.nodes.get(&node).and_then(|row| row.cluster_version());
-    let row = state.volumes.get(&volume);
-    let Some(row) = row.filter(|_| version >= Some(ClusterVersion::V0_4)) else {
-        return Ok(Box::new(volumes::request(peers, node, volume).await?));
-    };
-
+) -> io::Result<impl AsyncRead + Unpin + use<>> {
+    let row = state.volumes.get(&volume).ok_or(io::ErrorKind::NotFound)?;
     let export = Work::new(row, Job::Export(ExportVolume::default()));
     let stream = export.send(peers, node).await?;
-    Ok(Box::new(StreamReader::new(pieces(stream))))
+    Ok(StreamReader::new(Box::pin(pieces(stream))))
 }
 
 /// Adds the volume and its node to an error.

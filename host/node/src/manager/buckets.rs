@@ -49,7 +49,6 @@ impl BucketService {
         let backup = volume.and_then(|volume| volume.backup.as_ref());
         match backup.filter(|backup| backup.access.id == request.access) {
             Some(backup) => match self.open(&state, backup).await? {
-                // A node of version 0.4 would ignore the field.
                 access if access.is_paused => Err(BACKUP_PAUSED.to_owned()),
                 access => Ok(access),
             },

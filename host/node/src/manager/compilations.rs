@@ -1,7 +1,7 @@
 //! Lets the target of a planned move compile the images of its tasks while they still run on the old node.
 //!
 //! The planner says which compilations it waits for. One that fails or takes too long counts as ended, and the move
-//! continues. So does a node before 0.5, which does not know the call.
+//! continues.
 use std::collections::{BTreeMap, BTreeSet};
 
 use minicloud_core::id::NodeId;

@@ -24,6 +24,7 @@ use async_trait::async_trait;
 use minicloud_core::command::Command;
 use minicloud_core::id::{Index, NodeId};
 use minicloud_core::limits::HEARTBEAT_INTERVAL;
+use minicloud_core::version::{is_too_old, refusal_of_old_node};
 use minicloud_core::view::Views;
 use minicloud_node_base::env::Clock;
 use minicloud_node_consensus::cluster::ProposeError;
@@ -199,6 +200,11 @@ impl Dispatcher {
             return Err(self.not_leader());
         }
 
+        if is_too_old(&hello.description.version) {
+            let reason = refusal_of_old_node();
+            return Err(ToNode::Refused { reason });
+        }
+
         let published = self
             .caught_up(hello.seen)
             .await
@@ -238,14 +244,7 @@ impl Dispatcher {
         };
 
         self.report_copy(node, hello.address);
-        Err(match hello.process {
-            Some(_) => ToNode::Copy { original },
-            None => ToNode::Refused {
-                reason: format!(
-                    "this data directory is a copy of node {node}, which already runs at {original}; remove it, and join this machine as a new node"
-                ),
-            },
-        })
+        Err(ToNode::Copy { original })
     }
 
     fn report_copy(&self, node: NodeId, copy: SocketAddr) {

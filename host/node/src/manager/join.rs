@@ -42,7 +42,7 @@ struct JoinRequest {
     advertise: Option<IpAddr>,
     /// The port on which the node listens.
     port: u16,
-    /// The version of the node's program. Versions up to 0.2 do not send it.
+    /// The version of the node's program. A node that sends none is too old.
     #[serde(default)]
     version: String,
     /// With this number, the node does not join, but asks for the packets of a probe.

@@ -71,6 +71,8 @@ struct Planning {
     /// The state whose plan was empty, and the time until which that holds.
     settled: Option<(Index, Instant)>,
     compilations: Compilations,
+    /// Why an old cluster gets no plan, as the log last said.
+    held_back: Option<String>,
 }
 
 impl Leader {
@@ -200,6 +202,14 @@ impl Leader {
         // During an upgrade, the nodes must be able to return to their old program.
         if known > state.cluster_version() && state.running_upgrade().is_none() {
             return self.raise_cluster_version(known, changes).await;
+        }
+
+        if state.awaits_upgrade() {
+            let reason = state.upgrade_advice();
+            if planning.held_back.replace(reason.clone()).as_ref() != Some(&reason) {
+                warn!(reason, "the cluster starts no tasks yet");
+            }
+            return Round::Idle(assessment.next_check_at);
         }
 
         let index = state.index;
@@ -359,9 +369,7 @@ impl Leader {
 /// Returns the first changes of a plan, as many as fit into one command. The next plan contains the
 /// rest.
 ///
-/// Skips a change that is too large for any command, so that it does not block the others. Only new
-/// tasks in a cluster with managers of version 0.2 can be that large, because they contain the
-/// values of their placeholders. In newer clusters, such a task waits, and `service ps` says why.
+/// Skips a change that is too large for any command, so that it does not block the others.
 fn first_that_fit(plan: Vec<Change>, bytes_max: usize, change_bytes_max: usize) -> Vec<Change> {
     let mut first = Vec::new();
     let mut total = 0;

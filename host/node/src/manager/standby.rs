@@ -1,7 +1,6 @@
 //! Asks nodes to compile the images of tasks that they would take over. See `plan::standbys`.
 //!
 //! A node gets one image at a time. The call is repeated from time to time, so that the node keeps the component.
-//! A node before 0.5 does not know the call, and compiles when it gets the task.
 use std::collections::BTreeMap;
 
 use minicloud_core::id::NodeId;

@@ -13,9 +13,10 @@ use super::data_dir::DataDir;
 use super::member::{self, Member};
 use super::options::Reopen;
 use super::settings::Settings;
-use crate::addresses::follow::{Followed, Moment, follow, presumably_seen};
+use crate::addresses::follow::{Followed, Moment, follow};
 use crate::addresses::{Addresses, CurrentAddresses, InterfaceAddress};
 use crate::limits::ADDRESS_CHECK_INTERVAL;
+use crate::migrate::addresses::presumably_seen;
 use crate::worker::session::SessionHandle;
 
 pub(super) struct AddressKeeper {

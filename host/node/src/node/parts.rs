@@ -403,7 +403,7 @@ async fn wait_for_session(session: &SessionHandle) {
 }
 
 /// Lets the only manager of a cluster raise the cluster version before it accepts requests. The first
-/// requests to a new cluster would otherwise follow the rules of version 0.2.
+/// requests after an upgrade would otherwise be refused.
 async fn wait_for_cluster_version(member: &Member) {
     let Some(cluster) = member.cluster.get() else {
         return;

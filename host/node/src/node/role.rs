@@ -124,7 +124,7 @@ impl RoleReconciler {
             }
             self.certificate = Certificate::of(&self.member)?;
             // The cluster may have demoted this node and promoted it again without the node
-            // noticing. A leader with version 0.2 adds the node only if the node asks.
+            // noticing.
             self.enlisted = false;
         }
 

@@ -14,7 +14,7 @@ use crate::worker::agent::RunningTasks;
 use crate::worker::disk_watch::DiskWatch;
 use crate::worker::session::SessionHandle;
 use crate::worker::volumes::work::WorkService;
-use crate::worker::volumes::{LocalVolumes, NodeHost, VolumeService};
+use crate::worker::volumes::{LocalVolumes, NodeHost};
 
 /// Stops the copies when it is dropped.
 pub(super) struct RunningCopies(pub(super) Arc<Copies>);
@@ -67,13 +67,11 @@ pub(super) fn serve_volumes(
     volumes: &Arc<LocalVolumes>,
     copies: &Arc<Copies>,
 ) -> Services {
-    let archives = Arc::new(VolumeService(volumes.clone()));
     let work = Arc::new(WorkService(volumes.clone()));
     let leases = Arc::new(LeaseService(copies.clone()));
     let copies = Arc::new(CopiesService(copies.clone()));
 
     services
-        .stream(StreamKind::Volume, Allow::Managers, archives)
         .stream(StreamKind::VolumeWork, Allow::Managers, work)
         .stream(StreamKind::Copies, Allow::Members, copies)
         .stream(StreamKind::Leases, Allow::Members, leases)

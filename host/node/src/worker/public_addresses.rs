@@ -13,7 +13,7 @@ use crate::worker::session::SessionHandle;
 /// Reports the addresses whenever the view has other ones. A view without any list comes from a cluster
 /// that does not know this report yet.
 pub async fn report_public_addresses(node: NodeId, session: SessionHandle) {
-    let recorded = |view: &NodeView| view.nodes.get(&node)?.public_addresses.clone();
+    let recorded = |view: &NodeView| Some(view.nodes.get(&node)?.public_addresses.clone());
     let mut views = session.view();
 
     while views

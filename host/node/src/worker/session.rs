@@ -267,7 +267,7 @@ impl Session {
             address: self.options.address,
             description: self.options.description.clone(),
             seen: view.index,
-            fingerprint: Some(Box::new(self.incoming.begin(&view))),
+            fingerprint: Box::new(self.incoming.begin(&view)),
             process: self.shared.process.get().cloned(),
         };
         if let Some((address, ingress)) = *self.shared.moved.borrow() {

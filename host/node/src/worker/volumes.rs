@@ -29,7 +29,6 @@ use tracing::{info, warn};
 
 use crate::limits::VOLUME_RETRY_DELAY;
 use crate::worker::session::SessionHandle;
-pub use archive::{VolumeService, request};
 pub(crate) use copies::NodeHost;
 
 /// The interface for all kinds of volumes.

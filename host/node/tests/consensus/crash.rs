@@ -154,7 +154,7 @@ async fn written() -> (Folders, ClusterState) {
 /// Opens a copy of the log and the state, in which the file `name` has this content.
 fn open_copy(source: &Path, name: &str, content: &[u8]) -> Result<ClusterState, String> {
     let copy = tempfile::tempdir().unwrap();
-    for file in ["raft-log.redb", "state.redb"] {
+    for file in ["raft-log.redb", "raft-log.journal", "state.redb"] {
         fs::copy(source.join(file), copy.path().join(file)).unwrap();
     }
     fs::write(copy.path().join(name), content).unwrap();

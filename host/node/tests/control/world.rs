@@ -9,6 +9,7 @@ use minicloud_core::command::{Command, NewCluster, NodeChange};
 use minicloud_core::id::{ClusterId, NetworkId, NodeId, ServiceId, TaskId};
 use minicloud_core::spec::{Digest, Image, ServiceMode, ServiceSpec, TaskTemplate, UpdateConfig};
 use minicloud_core::state::{Availability, ClusterState, NodeDescription, NodeStatus, Role, Task};
+use minicloud_core::version::ClusterVersion;
 use minicloud_net::{NoUplink, Switch};
 use minicloud_node::manager::dispatcher::{Dispatcher, DispatcherOptions};
 use minicloud_node::manager::leader::{Leader, LeaderOptions};
@@ -76,6 +77,9 @@ impl World {
             .cluster
             .apply(Command::CreateCluster(new_cluster()))
             .unwrap();
+        let version = ClusterVersion::PREVIOUS;
+        let raise = Command::RaiseClusterVersion { version };
+        world.cluster.apply(raise).unwrap();
         for _ in 0..managers {
             world.add_node();
         }

@@ -20,7 +20,6 @@ use std::path::{Path, PathBuf};
 use minicloud_backup::archive::Part;
 use minicloud_core::command::{Change, Command};
 use minicloud_core::id::{Index, NodeId};
-use minicloud_core::spec::VolumeSpec;
 use minicloud_core::state::{Availability, ClusterState, Role, Row};
 use minicloud_core::version::ClusterVersion;
 use minicloud_node::backup::{self, Contents};
@@ -197,16 +196,10 @@ async fn a_node_starts_from(version: &Version) {
     let member = Member::open(&env, dir, socket).await.unwrap();
     let cluster = member.cluster.get().unwrap();
 
-    let spec = VolumeSpec {
-        name: "new".into(),
-        labels: Default::default(),
-        node: None,
-    };
+    // A cluster that awaits its upgrade accepts this command.
+    let nodes = Default::default();
     let applied = cluster
-        .propose(Command::CreateVolume {
-            id: minicloud_core::id::VolumeId(1),
-            spec,
-        })
+        .propose(Command::SetNodeStatus { nodes })
         .await
         .unwrap();
     assert!(

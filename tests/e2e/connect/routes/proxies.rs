@@ -1,13 +1,11 @@
 //! Balancers and CDNs in front of the nodes, and the rate limit of their clients.
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
-use std::os::unix::net::UnixListener;
 
-use minicloud_client::socket;
 use socket2::{Domain, Socket, Type};
 
 use super::site::{HTTP_PORT, HTTPS_PORT, Site, VERSIONS, Visitor, assert_contains};
-use crate::support::{Cluster, Node, TIMEOUT, wait_until};
+use crate::support::{Node, TIMEOUT, wait_until};
 
 const PROXY: &str = "127.9.1.1";
 const STRANGER: &str = "127.9.9.9";
@@ -186,33 +184,4 @@ fn invalid_settings_change_nothing() {
 
     let output = site.ok("update --trusted-proxies 0.0.0.0/0");
     assert_contains(&output, "can claim any address");
-}
-
-/// The stand-in answers like version 0.3, whose `/v1/update` ignores the settings that it does not know.
-#[test]
-fn an_old_node_cannot_ignore_the_settings() {
-    let mut cluster = Cluster::empty();
-    let node = cluster.add_node();
-    std::fs::create_dir(&node.data_dir).unwrap();
-    let listener = UnixListener::bind(socket::path(&node.data_dir)).unwrap();
-
-    std::thread::spawn(move || {
-        for mut stream in listener.incoming().map_while(Result::ok) {
-            let mut request = [0; 4096];
-            let length = stream.read(&mut request).unwrap_or(0);
-            let (status, body) = if request[..length].starts_with(b"POST /v1/update ") {
-                (200, r#"{"index":1}"#)
-            } else {
-                (404, r#"{"error":"no such path","kind":"not_found"}"#)
-            };
-
-            let length = body.len();
-            let head = format!("HTTP/1.1 {status} -\r\ncontent-length: {length}\r\n\r\n");
-            let _ = stream.write_all((head + body).as_bytes());
-            let _ = std::io::copy(&mut stream, &mut std::io::sink());
-        }
-    });
-
-    let error = node.refused("update --http-port 81 --route-rate-limit 5/s");
-    assert_contains(&error, "upgrade all managers to version 0.4");
 }

@@ -1,101 +1,82 @@
 //! The command line of one version with a node of another.
-use super::{V0_2, V0_3, V0_4, old_node, old_program};
-use crate::support::programs::{Background, minicloud};
-use crate::support::{Cluster, Node, guest, quote, wait_for};
+use std::path::Path;
+
+use super::{TOO_OLD, V0_5, old_node, old_program};
+use crate::connect::routes::site::assert_contains;
+use crate::support::programs::minicloud;
+use crate::support::{Cluster, DNS_PORT, Node, guest, quote};
 
 #[test]
 #[ignore = "needs the old versions; cargo xtask test --full builds them and runs this"]
-fn an_old_command_line_works_with_this_node() {
-    for version in [V0_2, V0_3, V0_4] {
-        let Some(old) = old_program(version) else {
-            continue;
-        };
-        let mut cluster = Cluster::new();
-        let node = &mut cluster.nodes[0];
-        node.ok("update --http-port 8080 --https-port 8443");
-        node.ok("service create --name web --route web.localhost --egress none rng");
-        wait_for("a certificate is issued", || {
-            node.ok("events --since 1h --until 0s").find("certificate")
-        });
+fn an_old_command_line_is_refused_and_a_private_route_stays_private() {
+    let mut cluster = Cluster::new();
+    let node = &mut cluster.nodes[0];
+    node.ok("update --http-port 8080 --https-port 8443");
+    node.ok("service create --name web --route web.localhost,allow=192.0.2.7 rng");
+    let before = node.rows("service inspect web")[0]["spec"].clone();
 
+    for old in TOO_OLD.into_iter().filter_map(old_program) {
         node.program = old;
-        let mut events = Background::start(node.command("events --since 1h --until 0s"));
-        events.line_with("web");
-        assert_eq!(events.code(), Some(0), "{version}");
-
-        use_the_usual_commands(node);
-        node.ok("leave --force");
-        assert!(!node.data_dir.exists(), "{version}");
+        assert_contains(
+            &node.refused("service scale web=2"),
+            "this command line is too old",
+        );
     }
+    node.program = minicloud().into();
+    assert_eq!(node.rows("service inspect web")[0]["spec"], before);
 }
 
 #[test]
 #[ignore = "needs the old versions; cargo xtask test --full builds them and runs this"]
-fn this_command_line_works_with_an_old_node() {
-    for version in [V0_2, V0_3, V0_4] {
-        let Some(old) = old_program(version) else {
-            continue;
-        };
+fn this_command_line_only_stops_an_old_node() {
+    for old in TOO_OLD.into_iter().filter_map(old_program) {
         let mut cluster = old_node(&old);
         let node = &mut cluster.nodes[0];
         node.program = minicloud().into();
-        node.ok("service create --name web rng");
+        assert_contains(&node.refused("service create rng"), "stop all nodes");
 
+        node.ok("stop");
+        node.ok("start");
+        node.ok("service create rng");
+    }
+}
+
+#[test]
+#[ignore = "needs the old versions; cargo xtask test --full builds them and runs this"]
+fn an_old_node_cannot_join() {
+    let mut cluster = Cluster::new();
+    let (token, manager) = (
+        cluster.nodes[0].ok("join-token -q worker"),
+        cluster.nodes[0].ip,
+    );
+    let ip = cluster.add_node().ip;
+
+    for old in TOO_OLD.into_iter().filter_map(old_program) {
+        cluster.nodes[1].program = old;
+        let error = cluster.nodes[1].refused(&format!(
+            "join --listen-addr {ip}:2377 --dns-addr {ip}:{DNS_PORT} --token {} {manager}:2377",
+            token.trim()
+        ));
+        assert_contains(&error, "accepts no node older than minicloud 0.5");
+    }
+}
+
+#[test]
+#[ignore = "needs version 0.5.0; cargo xtask test --full builds it and runs this"]
+fn the_previous_release_works_as_the_command_line_and_as_the_node() {
+    let Some(old) = old_program(V0_5) else { return };
+    for (mut cluster, program) in [
+        (old_node(&old), minicloud().into()),
+        (Cluster::new(), old.clone()),
+    ] {
+        let path = cluster.folder().join("compose.yml");
+        let node = &mut cluster.nodes[0];
+        node.program = program;
+        node.ok("service create --name web rng");
         use_the_usual_commands(node);
-        if version == V0_2 {
-            let error = node.refused("run --rm -i rng");
-            assert!(error.contains("--interactive needs version 0.3"), "{error}");
-        }
+        deploy(node, &path);
         node.ok("leave --force");
     }
-}
-
-#[test]
-#[ignore = "needs version 0.4.0; cargo xtask test --full builds it and runs this"]
-fn data_that_an_old_manager_cannot_keep_is_not_deleted_in_silence() {
-    let Some(old) = old_program(V0_4) else { return };
-    let mut cluster = old_node(&old);
-    let new = cluster.join("manager");
-    cluster.nodes[0].program = minicloud().into();
-
-    let folder = cluster.folder().join("shop");
-    let file = "services: {web: {image: rng, volumes: ['data:/data']}}\nvolumes: {data: {}}";
-    std::fs::create_dir(&folder).unwrap();
-    std::fs::write(folder.join("compose.yml"), file).unwrap();
-
-    for node in [&cluster.nodes[0], &cluster.nodes[new]] {
-        let warns = |command: &str| {
-            let output = node.command(command).current_dir(&folder).output().unwrap();
-            let text = String::from_utf8_lossy(&output.stderr);
-            assert!(output.status.success(), "{command}: {text}");
-            text.contains("the data of 'shop_data' is deleted for good")
-        };
-
-        warns("compose up -d --wait");
-        warns("volume snapshot create shop_data first");
-        assert!(warns("volume restore --force shop_data@first"));
-        assert!(!warns("volume restore --force --purge shop_data@first"));
-        assert!(warns("compose down -v"));
-
-        for (command, is_warned) in [
-            ("volume rm shop_data", true),
-            ("volume prune --all", true),
-            ("volume rm --purge shop_data", false),
-        ] {
-            assert!(!warns("volume restore shop_data@first"));
-            assert_eq!(warns(command), is_warned, "{command}");
-        }
-        warns("volume snapshot rm shop_data@first");
-    }
-}
-
-#[test]
-#[ignore = "needs version 0.2.0; cargo xtask test --full builds it and runs this"]
-fn run_works_while_another_manager_has_version_0_2() {
-    let Some(old) = old_program(V0_2) else { return };
-    let mut cluster = old_node(&old);
-    let new = cluster.join("manager");
-    run_a_task(&cluster.nodes[new]);
 }
 
 fn use_the_usual_commands(node: &Node) {
@@ -126,67 +107,17 @@ fn use_the_usual_commands(node: &Node) {
     run_a_task(node);
 }
 
-#[test]
-#[ignore = "needs version 0.4.0; cargo xtask test --full builds it and runs this"]
-fn both_command_lines_deploy_to_both_nodes() {
-    let Some(old) = old_program(V0_4) else { return };
-    for (mut cluster, program) in [
-        (old_node(&old), minicloud().into()),
-        (Cluster::new(), old.clone()),
-    ] {
-        let path = cluster.folder().join("compose.yml");
-        let node = &mut cluster.nodes[0];
-        node.program = program;
-        let write = |settings: &str| {
-            std::fs::write(
-                &path,
-                format!("{{name: shop, services: {{web: {{image: rng, {settings}}}}}}}"),
-            )
-            .unwrap();
-            quote(&path)
-        };
+fn deploy(node: &Node, path: &Path) {
+    let write = |settings: &str| {
+        let file = format!("{{name: shop, services: {{web: {{image: rng, {settings}}}}}}}");
+        std::fs::write(path, file).unwrap();
+        quote(path)
+    };
 
-        node.ok(&format!("stack deploy -c {} shop", write("")));
-        let deployed = node.ok(&format!("deploy -f {}", write("environment: {A: 1}")));
-        assert!(deployed.contains("Service shop_web  updated"), "{deployed}");
-        let stuck = write("deploy: {placement: {constraints: [node.hostname==none]}}");
-        let error = node.refused(&format!("deploy --timeout 8s -f {stuck}"));
-        assert!(
-            error.contains("the deployment of shop was rolled back"),
-            "{error}"
-        );
-        node.ok("stack rm shop");
-    }
-}
-
-#[test]
-#[ignore = "needs version 0.4.0; cargo xtask test --full builds it and runs this"]
-fn an_old_command_line_leaves_a_running_deployment_alone() {
-    let Some(old) = old_program(V0_4) else { return };
-    let mut cluster = Cluster::new();
-    let path = cluster.folder().join("compose.yml");
-    let (node, deploy) = (&mut cluster.nodes[0], format!("deploy -f {}", quote(&path)));
-    let file = "{name: shop, services: {web: {image: rng}}}";
-    std::fs::write(&path, file).unwrap();
-    node.ok(&deploy);
-
-    let stuck = "rng, deploy: {placement: {constraints: [node.hostname==none]}}";
-    std::fs::write(&path, file.replace("rng", stuck)).unwrap();
-    let running = Background::start(node.command(&deploy));
-    running.line_with("Service shop_web  updated");
-
-    node.program = old;
-    let error = node.refused(&deploy);
-    assert!(
-        error.contains("deployment 2 of shop has not ended"),
-        "{error}"
-    );
-    assert!(
-        node.ok("service inspect shop_web")
-            .contains("node.hostname")
-    );
-    node.program = minicloud().into();
-    assert_eq!(node.rows("stack history shop")[1]["state"], "running");
+    node.ok(&format!("stack deploy -c {} shop", write("")));
+    let deployed = node.ok(&format!("deploy -f {}", write("environment: {A: 1}")));
+    assert_contains(&deployed, "Service shop_web  updated");
+    node.ok("stack rm shop");
 }
 
 fn run_a_task(node: &Node) {

@@ -1,12 +1,12 @@
 //! Images across an upgrade, which changes the bundled components and what an image can contain.
-use super::{V0_2, V0_3, V0_4, old_node, old_program};
+use super::{TOO_OLD, V0_4, V0_5, old_node, old_program};
 use crate::support::programs::minicloud;
 use crate::support::{Cluster, DNS_PORT, quote, wait_for, wait_until};
 
 #[test]
 #[ignore = "needs the old versions; cargo xtask test --full builds them and runs this"]
 fn a_service_that_never_ran_starts_after_the_upgrade() {
-    for version in [V0_2, V0_3, V0_4] {
+    for version in TOO_OLD {
         let Some(old) = old_program(version) else {
             continue;
         };
@@ -24,9 +24,9 @@ fn a_service_that_never_ran_starts_after_the_upgrade() {
 }
 
 #[test]
-#[ignore = "needs version 0.3.0; cargo xtask test --full builds it and runs this"]
+#[ignore = "needs version 0.5.0; cargo xtask test --full builds it and runs this"]
 fn what_an_old_worker_would_ignore_is_refused() {
-    let Some(old) = old_program(V0_3) else { return };
+    let Some(old) = old_program(V0_5) else { return };
     let mut cluster = Cluster::with_workers(0);
     cluster.add_node();
     cluster.nodes[1].program = old;
@@ -42,21 +42,15 @@ fn what_an_old_worker_would_ignore_is_refused() {
     ));
     wait_until("the worker is ready", || manager.sees("old", "ready"));
 
-    let site = cluster.folder().join("site");
-    std::fs::create_dir(&site).unwrap();
-    std::fs::write(site.join("index.html"), "hello").unwrap();
-    manager.ok(&format!("build -t site {}", quote(&site)));
-
-    manager.ok("service create --name plain rng");
-    for command in [
-        "service create site",
-        "service update --image site plain",
-        "service create --route a.localhost,allow=192.0.2.7 rng",
-        "volume create --copies 2 data",
-    ] {
-        let error = manager.refused(command);
-        assert!(error.contains("node old runs 0.3.0"), "{command}: {error}");
-    }
+    let file = cluster.folder().join("compose.yml");
+    std::fs::write(
+        &file,
+        "services: {web: {image: rng, logging: {driver: none}}}",
+    )
+    .unwrap();
+    let error = manager.refused(&format!("stack deploy -c {} shop", quote(&file)));
+    assert!(error.contains("node old runs 0.5.0"), "{error}");
+    manager.ok("service create --constraint node.hostname==old rng");
 }
 
 #[test]

@@ -4,7 +4,7 @@ use crate::connect::routes::site::assert_contains;
 use crate::run::overlapping_stacks::{check_separated, deploy_shop};
 use crate::support::laptop::Laptop;
 use crate::support::programs::minicloud;
-use crate::support::{quote, wait_until};
+use crate::support::wait_until;
 
 #[test]
 #[ignore = "needs version 0.4.0; cargo xtask test --full builds it and runs this"]
@@ -19,12 +19,15 @@ fn the_upgrade_separates_stacks_whose_names_overlap() {
             .contains("hunter2")
     );
 
-    cluster.nodes[0].program = minicloud().into();
-    let node = &cluster.nodes[0];
-    let upgrade = node.cli(&format!("upgrade {}", quote(minicloud())));
-    let warnings = String::from_utf8(upgrade.stderr).unwrap();
-    assert!(upgrade.status.success(), "{warnings}");
-    assert_contains(&warnings, "several stacks claim volume 'shop_api_data'");
+    let node = &mut cluster.nodes[0];
+    node.ok("stop");
+    node.program = minicloud().into();
+    node.ok("start");
+    for laptop in [&shop, &api] {
+        laptop.install(&node.program);
+    }
+
+    assert_contains(&node.ok("user conflicts"), "shop_api_data");
     wait_until("the version of the cluster is raised", || {
         node.ok("user ls").contains("shop_staging")
     });

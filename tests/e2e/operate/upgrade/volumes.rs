@@ -1,5 +1,5 @@
 //! Volumes that an earlier release has written.
-use super::{V0_2, V0_3, V0_4, V0_5, old_cluster, old_node, old_program};
+use super::{TOO_OLD, V0_5, old_cluster, old_node, old_program};
 use crate::operate::backups::passphrase;
 use crate::run::copies::client::PORT;
 use crate::run::copies::lost_disks::empty_volumes;
@@ -10,7 +10,7 @@ use crate::support::{guest, quote, wait_until};
 #[test]
 #[ignore = "needs the old versions; cargo xtask test --full builds them and runs this"]
 fn a_volume_opens_unchanged_and_then_gains_a_copy_and_moves() {
-    for version in [V0_2, V0_3, V0_4] {
+    for version in TOO_OLD {
         let Some(old) = old_program(version) else {
             continue;
         };
@@ -31,9 +31,7 @@ fn a_volume_opens_unchanged_and_then_gains_a_copy_and_moves() {
 
         cluster.join("worker");
         let node = &cluster.nodes[0];
-        wait_until("the cluster supports copies", || {
-            node.cli("volume update --copies 2 data").status.success()
-        });
+        node.ok("volume update --copies 2 data");
         wait_until("both copies are in sync", || {
             node.ok("volume ls").contains("2/2")
         });
@@ -43,9 +41,9 @@ fn a_volume_opens_unchanged_and_then_gains_a_copy_and_moves() {
 }
 
 #[test]
-#[ignore = "needs version 0.4.0; cargo xtask test --full builds it and runs this"]
-fn copies_and_snapshots_of_version_0_4_survive_each_step_of_an_upgrade() {
-    let Some(old) = old_program(V0_4) else { return };
+#[ignore = "needs version 0.5.0; cargo xtask test --full builds it and runs this"]
+fn copies_and_snapshots_of_version_0_5_survive_each_step_of_an_upgrade() {
+    let Some(old) = old_program(V0_5) else { return };
     let mut cluster = old_cluster(&old);
     let first = &cluster.nodes[0];
     first.ok(&format!(
@@ -70,12 +68,6 @@ fn copies_and_snapshots_of_version_0_4_survive_each_step_of_an_upgrade() {
     }
 
     let first = &cluster.nodes[0];
-    wait_until("the cluster has the new version", || {
-        first
-            .cli("update --volume-keep-deleted 1h")
-            .status
-            .success()
-    });
     let (leader, before) = (wait_for_copies(first, 3), ask(first, "list"));
     empty_volumes(&cluster.nodes[leader]);
     wait_until("another copy leads", || wait_for_copies(first, 3) != leader);

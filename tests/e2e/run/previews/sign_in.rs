@@ -7,8 +7,7 @@ use serde_json::Value;
 
 use crate::connect::routes::site::{HTTPS_PORT, Site, assert_contains};
 use crate::support::programs::{Background, installed};
-use crate::support::{quote, wait_until, words};
-use crate::watch::in_repository;
+use crate::support::{in_repository, quote, wait_until, words};
 
 /// It ends when this is dropped, which closes its input.
 struct Provider(Child);

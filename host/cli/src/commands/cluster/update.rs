@@ -5,7 +5,7 @@ use anyhow::bail;
 use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use minicloud_client::Client;
-use minicloud_client::types::{Changed, ErrorKind, Info, UpdateCluster, UpdateSettings};
+use minicloud_client::types::{Info, UpdateSettings};
 use minicloud_core::copies::VolumeDefaultsChange;
 
 use crate::flags::acme::{self, AcmeFlags};
@@ -64,34 +64,35 @@ pub(crate) struct Update {
 
 impl Update {
     pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
-        let clients = self.https.clients_change();
-        let change = UpdateCluster {
-            egress: self.egress.change(),
-            https: self.https.change(),
-            acme: self.acme.change()?,
-        };
         let volumes = VolumeDefaultsChange {
             copies: self.volume_copies,
             replace_after_ms: self.volume_replace_after,
             keep_deleted_ms: self.volume_keep_deleted,
         };
 
-        let mut settings = UpdateSettings::from(change.clone());
-        (settings.route_clients, settings.volumes) = (clients.clone(), volumes);
-        (settings.monitoring, settings.notify) = (self.monitoring.change(), self.monitoring.notify);
-        (settings.rebalance, settings.rebalance_after_ms) = (self.rebalance, self.rebalance_after);
-        settings.preview_domain = self.preview_domain;
+        let settings = UpdateSettings {
+            egress: self.egress.change(),
+            route_clients: self.https.clients_change(),
+            https: self.https.change(),
+            acme: self.acme.change()?,
+            volumes,
+            monitoring: self.monitoring.change(),
+            notify: self.monitoring.notify,
+            rebalance: self.rebalance,
+            rebalance_after_ms: self.rebalance_after,
+            preview_domain: self.preview_domain,
+        };
         if settings == UpdateSettings::default() {
             bail!("nothing to change; see 'minicloud update --help'");
         }
 
-        warn(&send(client, &change, &settings).await?.warnings);
+        warn(&client.update_settings(&settings).await?.warnings);
         let info = client.info().await?;
 
-        if !change.egress.is_empty() {
+        if !settings.egress.is_empty() {
             say!("Default egress: {}", egress::describe(&info.egress));
         }
-        if !change.acme.is_empty() {
+        if !settings.acme.is_empty() {
             say!(
                 "ACME: {}",
                 acme::describe(&info).as_deref().unwrap_or("off")
@@ -125,10 +126,10 @@ impl Update {
             );
         }
         let routes = info.https.clone().unwrap_or_default();
-        if !change.https.is_empty() {
+        if !settings.https.is_empty() {
             say!("Route ports: {}", https::describe(&routes));
         }
-        if !clients.is_empty() {
+        if !settings.route_clients.is_empty() {
             let text = https::describe_clients(&routes.clients);
             say!(
                 "Route clients: {}",
@@ -177,32 +178,4 @@ fn print_monitoring(changed: &UpdateSettings, info: &Info) -> anyhow::Result<()>
         }
     }
     Ok(())
-}
-
-/// Uses the request of version 0.3 if that is enough, so that old nodes work.
-async fn send(
-    client: &Client,
-    change: &UpdateCluster,
-    settings: &UpdateSettings,
-) -> anyhow::Result<Changed> {
-    if *settings == UpdateSettings::from(change.clone()) {
-        return Ok(client.update_cluster(change).await?);
-    }
-
-    match client.update_settings(settings).await {
-        Err(error) if error.kind() != Some(ErrorKind::NotFound) => Err(error.into()),
-        Err(_) if !settings.route_clients.is_empty() => bail!(
-            "this node does not support --trusted-proxies, --proxy-protocol and --route-rate-limit; upgrade all managers to version 0.4"
-        ),
-        Err(_) if !settings.volumes.is_empty() => {
-            bail!("this node does not support copies of volumes; upgrade all nodes to version 0.4")
-        }
-        Err(_) if settings.rebalance.is_some() || settings.rebalance_after_ms.is_some() => {
-            bail!("this node does not support rebalancing; upgrade all managers to version 0.4")
-        }
-        Err(_) => bail!(
-            "this node does not support the settings for monitoring; upgrade all managers to version 0.4"
-        ),
-        Ok(changed) => Ok(changed),
-    }
 }

@@ -3,11 +3,10 @@ use std::collections::BTreeSet;
 
 use anyhow::Context;
 use minicloud_client::Client;
-use minicloud_client::types::{ErrorKind, ExternalVolume};
+use minicloud_client::types::ExternalVolume;
 use minicloud_core::copies::EXTERNAL_LABEL;
 
 use crate::project::ownership::Owner;
-use crate::terminal::output::warn;
 
 /// `external` is the result of [`Owner::external`]. A volume keeps its label until a file declares it as its own.
 pub(super) async fn label_volumes(
@@ -29,19 +28,8 @@ pub(super) async fn label_volumes(
             continue;
         }
 
-        match client.set_volume_external(name, &request).await {
-            Err(error)
-                if matches!(
-                    error.kind(),
-                    Some(ErrorKind::NotFound | ErrorKind::Conflict)
-                ) =>
-            {
-                warn(&[format!(
-                    "a cluster before version 0.5 cannot note that the volume {name} is external; run 'compose down -v' only with the file"
-                )]);
-            }
-            result => _ = result.with_context(|| format!("cannot label the volume {name}"))?,
-        }
+        let changed = client.set_volume_external(name, &request).await;
+        changed.with_context(|| format!("cannot label the volume {name}"))?;
     }
     Ok(())
 }

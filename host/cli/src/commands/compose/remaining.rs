@@ -1,7 +1,6 @@
 //! Finds out what is left on a node when a project no longer needs it. This decides whether a node
 //! that was started for a project stops.
 use minicloud_client::Client;
-use minicloud_client::types::ErrorKind;
 use minicloud_core::spec::{FileKind, Labels};
 use minicloud_core::state::INGRESS;
 
@@ -62,11 +61,7 @@ impl Remaining {
             }
         }
 
-        // A node of version 0.3 has no snapshots, and refuses the question.
-        let has_snapshots = match client.snapshots().await {
-            Err(error) if error.kind() == Some(ErrorKind::Conflict) => false,
-            snapshots => !snapshots?.is_empty(),
-        };
+        let has_snapshots = !client.snapshots().await?.is_empty();
         let content = Content {
             deleted: client.deleted_volumes().await?,
             has_other_data: !services.is_empty() || !volumes.is_empty() || has_snapshots,

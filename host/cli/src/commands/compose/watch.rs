@@ -222,7 +222,7 @@ impl Reload<'_> {
             declare::restart(client, &service.name).await?;
         }
 
-        let timeout = ProgressTimeout::Default(RELOAD_PROGRESS_TIMEOUT);
+        let timeout = ProgressTimeout(RELOAD_PROGRESS_TIMEOUT);
         if self.ends {
             wait::service(client, &service.name, Condition::Completed).await?;
         } else if let Err(error) = wait::updated(client, &service.name, timeout).await {

@@ -15,7 +15,7 @@ use crate::flags::parse;
 use crate::format::choice::TextOrJson;
 use crate::format::render::print_json;
 use crate::project::deployment::{self, TURNS_MAX, follow, persist};
-use crate::project::preview::{next, supported};
+use crate::project::preview::next;
 use crate::rollout::ports;
 use crate::terminal::interrupt::{Interrupted, interrupted};
 use crate::terminal::output::{say, shown, warn};
@@ -43,7 +43,7 @@ pub(super) struct PreviewFlags {
 
 impl Deploy {
     pub(super) async fn deploy_preview(&self, client: &Client, name: &str) -> anyhow::Result<()> {
-        let settings = supported(client.preview_settings().await)?;
+        let settings = client.preview_settings().await?;
         let (origin, request, mut left_out) = self
             .preview_request(client, name, settings.domain())
             .await?;
@@ -166,7 +166,6 @@ async fn until_open(
     };
     let Some(branch) = persist(async || client.deployments(&stack, &query).await)
         .await?
-        .unwrap_or_default()
         .pop()
     else {
         bail!("another command has replaced or removed the preview {stack} meanwhile");

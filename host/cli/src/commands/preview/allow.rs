@@ -8,7 +8,6 @@ use minicloud_core::units::format_size;
 
 use crate::flags::parse;
 use crate::format::render::{cores, facts};
-use crate::project::preview::supported;
 use crate::terminal::output::{say, warn};
 
 #[derive(Args)]
@@ -64,7 +63,7 @@ pub(crate) struct Allow {
 
 impl Allow {
     pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
-        let settings = supported(client.preview_settings().await)?;
+        let settings = client.preview_settings().await?;
         let old = settings.allowance(&self.stack);
         let mut new = if self.reset {
             Allowance::default()

@@ -45,7 +45,7 @@ impl Ps {
 async fn print_copies(client: &Client, services: &[String]) -> anyhow::Result<()> {
     let mut volumes = Vec::new();
     for name in services {
-        // A node before version 0.4 has no such volumes.
+        // The caller has reported a service that does not exist.
         volumes.extend(client.copied_volumes(name).await.unwrap_or_default());
     }
 

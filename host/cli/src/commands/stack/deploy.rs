@@ -1,5 +1,4 @@
 //! `stack deploy`: creates or updates the services of a stack.
-mod old_cluster;
 
 use std::path::PathBuf;
 
@@ -14,13 +13,12 @@ use crate::flags::parse;
 use crate::local_node::connect;
 use crate::local_node::data_dir::Choice;
 use crate::project::declare::Created;
-use crate::project::deployment::{self, Submission, follow};
+use crate::project::deployment::{Submission, follow};
 use crate::project::load::{ProjectArgs, ProjectOptions, print_warnings};
 use crate::project::ownership::Owner;
 use crate::project::{check, data, routes, scrub, survey};
 use crate::rollout::ports;
 use crate::runtime::block_on;
-use crate::terminal::interrupt::{Interrupted, interrupted};
 use crate::terminal::output::{print_error, say, warn};
 
 #[derive(Args, Debug)]
@@ -83,29 +81,21 @@ impl Deploy {
             warn(&data::warnings(&client, &owner, &project).await?);
             owner.release_external_files(&client).await?;
 
-            if deployment::is_supported(&client, &project.name).await? {
-                let submission = Submission {
-                    client: &client,
-                    loaded: &loaded,
-                    project: &project,
-                    owner: &owner,
-                    kind: if self.detach {
-                        DeploymentKind::Detached
-                    } else {
-                        DeploymentKind::StackDeploy
-                    },
-                    prune: self.prune,
-                    no_snapshot: true,
-                    timeout_ms: self.timeout,
-                };
-                self.deploy(submission).await?;
-            } else {
-                let project = scrub::without(&loaded, &project);
-                tokio::select! {
-                    deployed = self.deploy_stepwise(&client, &loaded, &project) => deployed?,
-                    () = interrupted() => return Err(Interrupted::stack(&self.stack).into()),
-                }
-            }
+            let submission = Submission {
+                client: &client,
+                loaded: &loaded,
+                project: &project,
+                owner: &owner,
+                kind: if self.detach {
+                    DeploymentKind::Detached
+                } else {
+                    DeploymentKind::StackDeploy
+                },
+                prune: self.prune,
+                no_snapshot: true,
+                timeout_ms: self.timeout,
+            };
+            self.deploy(submission).await?;
 
             if !self.detach {
                 self.print(format!("verify: Stack {} converged", self.stack))?;

@@ -6,7 +6,6 @@ use minicloud_client::types::DifferenceQuery;
 
 use crate::format::choice::TextOrJson;
 use crate::format::render::{difference, print_json};
-use crate::project::deployment;
 use crate::terminal::output::say;
 
 #[derive(Args, Debug)]
@@ -28,8 +27,6 @@ pub(crate) struct Diff {
 
 impl Diff {
     pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
-        // An old cluster would only say that it does not know the path.
-        deployment::history(client, &self.stack).await?;
         let (to, from) = (
             self.numbers.last().copied(),
             self.numbers.iter().rev().nth(1).copied(),

@@ -29,7 +29,7 @@ impl Rm {
 async fn remove(client: &Client, stack: &str) -> anyhow::Result<()> {
     // A running deployment would otherwise create further services.
     let history = client.deployments(stack, &Default::default()).await?;
-    let has_history = history.is_some_and(|history| !history.is_empty());
+    let has_history = !history.is_empty();
     if has_history {
         client.forget_deployments(stack).await?;
     }

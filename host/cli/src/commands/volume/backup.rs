@@ -3,10 +3,9 @@ use std::time::Duration;
 
 use anyhow::{Context, bail};
 use clap::{Args, Subcommand};
+use minicloud_client::Client;
 use minicloud_client::types::{SetVolumeBackup, VerifiedBackup, VerifyBackup};
-use minicloud_client::{Client, ClientError};
 use minicloud_core::units::format_size;
-use minicloud_core::version::ClusterVersion;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::backup::{PassphraseArgs, bucket};
@@ -20,7 +19,6 @@ const FIRST_UPLOAD_WAIT: Duration = Duration::from_secs(5);
 /// Until then, a problem can be that of the old settings.
 const NEW_SETTINGS_WAIT: Duration = Duration::from_secs(2);
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
-const OLD_CLUSTER: &str = "--backup-interval, and --take-over without --backup, need version 0.5; upgrade the cluster first";
 
 #[derive(Args, Debug)]
 pub(super) struct BackupFlags {
@@ -83,7 +81,7 @@ impl BackupFlags {
 
         match self.backup.as_deref() {
             None if !self.has_settings() => return Ok(()),
-            None => set(client, name, &request).await?.context(OLD_CLUSTER)?,
+            None => {}
             Some("none") if self.has_settings() => {
                 bail!("--backup none cannot have a retention, an interval or --take-over")
             }
@@ -92,33 +90,16 @@ impl BackupFlags {
                 return Ok(());
             }
             Some(url) => {
-                let path = bucket::prepare(url, &self.passphrase, client, name).await?;
-                (request.bucket, request.take_over) = (Some(path.access), Some(self.take_over));
-                if set(client, name, &request).await?.is_none() {
-                    // Version 0.4 lets any volume use any path.
-                    if path.has_other_data && !self.take_over {
-                        bail!(
-                            "{url} has the backup of another volume; choose another path, or add --take-over to continue it with this volume"
-                        );
-                    }
-                    request.take_over = None;
-                    set(client, name, &request).await?.context(OLD_CLUSTER)?;
-                }
+                let access = bucket::prepare(url, &self.passphrase, client, name).await?;
+                (request.bucket, request.take_over) = (Some(access), Some(self.take_over));
             }
         }
 
+        client.set_volume_backup(name, &request).await?;
         if self.backup.is_some() || self.take_over {
             warn(&Vec::from_iter(first_problem(client, name).await));
         }
         Ok(())
-    }
-}
-
-/// Returns `None` if the node does not know a field of the request.
-async fn set(client: &Client, name: &str, request: &SetVolumeBackup) -> anyhow::Result<Option<()>> {
-    match client.set_volume_backup(name, request).await {
-        Err(ClientError::Api { message, .. }) if message.contains("unknown field") => Ok(None),
-        changed => Ok(changed.map(|_| Some(()))?),
     }
 }
 
@@ -152,11 +133,6 @@ async fn first_problem(client: &Client, name: &str) -> Option<String> {
 
 impl Verify {
     pub(crate) async fn run(self, client: &Client) -> anyhow::Result<()> {
-        let version = client.version().await?.version;
-        if ClusterVersion::of_program(&version) < Some(ClusterVersion::V0_5) {
-            bail!("this command needs version 0.5, but the node has {version}; upgrade it first");
-        }
-
         let volume = client.volume(&self.volume).await?;
         let name = &volume.summary.name;
         let backup = volume.backup.with_context(|| {

@@ -9,7 +9,7 @@ use tokio::time::timeout;
 /// The manager asks all nodes, and the list must not wait long for one that does not answer.
 const TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Returns the used bytes of the volumes whose nodes have reported them. A cluster before version 0.5 has none.
+/// Returns the used bytes of the volumes whose nodes have reported them.
 pub(super) async fn bytes(client: &Client) -> HashMap<VolumeId, u64> {
     let Ok(Ok(overview)) = timeout(TIMEOUT, client.overview()).await else {
         return HashMap::new();

@@ -48,8 +48,8 @@ pub(super) async fn next(
         id: Some(last.id),
         after: Some(last.revision),
     };
-    let found = persist(async || client.deployments(&last.stack, &query).await).await?;
-    Ok(found.unwrap_or_default().pop())
+    let mut found = persist(async || client.deployments(&last.stack, &query).await).await?;
+    Ok(found.pop())
 }
 
 /// Returns the services that the deployment has reached since `old`.

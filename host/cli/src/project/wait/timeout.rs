@@ -4,37 +4,20 @@ use std::time::Duration;
 use minicloud_client::types::Progress;
 use minicloud_core::task::TaskState;
 
-/// Without `--timeout`, a command waits this long for a node that fetches or compiles an image.
+/// A command waits this long for a node that fetches or compiles an image.
 const PREPARATION_TIMEOUT: Duration = Duration::from_secs(20 * 60);
 
+/// A task that is preparing gets longer, because its node reports no progress until the image is compiled.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum ProgressTimeout {
-    /// The user has set it, so it has no exception.
-    Chosen(Duration),
-    /// A task that is preparing gets longer, because its node reports no progress until the image is compiled.
-    Default(Duration),
-}
+pub(crate) struct ProgressTimeout(pub Duration);
 
 impl ProgressTimeout {
-    pub(crate) fn from_flag(chosen_ms: Option<u64>, default: Duration) -> ProgressTimeout {
-        match chosen_ms {
-            Some(chosen_ms) => ProgressTimeout::Chosen(Duration::from_millis(chosen_ms)),
-            None => ProgressTimeout::Default(default),
-        }
-    }
-
-    pub(crate) fn usual(self) -> Duration {
-        let (ProgressTimeout::Chosen(usual) | ProgressTimeout::Default(usual)) = self;
-        usual
-    }
-
     /// How long the service may stay as it is.
     pub(crate) fn after(self, progress: &Progress) -> Duration {
         let mut tasks = progress.tasks.iter();
-        let is_preparing = tasks.any(|task| task.state == TaskState::Preparing);
-        match self {
-            ProgressTimeout::Default(_) if is_preparing => PREPARATION_TIMEOUT,
-            _ => self.usual(),
+        match tasks.any(|task| task.state == TaskState::Preparing) {
+            true => PREPARATION_TIMEOUT,
+            false => self.0,
         }
     }
 }
@@ -67,16 +50,14 @@ mod tests {
 
     #[test]
     fn a_compilation_may_take_longer_than_the_search_for_a_node() {
-        let after = |state| ProgressTimeout::from_flag(None, MINUTE).after(&service_with(state));
+        let after = |state| ProgressTimeout(MINUTE).after(&service_with(state));
         assert_eq!(after(TaskState::Pending), MINUTE);
         assert!(after(TaskState::Preparing) > 10 * MINUTE);
     }
 
     #[test]
-    fn a_chosen_timeout_also_ends_the_wait_for_a_compilation_and_names_it() {
+    fn the_reason_names_a_compilation() {
         let compiling = service_with(TaskState::Preparing);
-        let chosen = ProgressTimeout::from_flag(Some(2_000), MINUTE);
-        assert_eq!(chosen.after(&compiling), Duration::from_secs(2));
         assert_eq!(
             reason(&compiling),
             "0 of 1 tasks are running; db.1: its node is still fetching or compiling the image"

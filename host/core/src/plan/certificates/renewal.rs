@@ -5,7 +5,6 @@ use crate::id::CertificateId;
 use crate::limits::ACME_RENEWAL_CHECK_DELAY_MAX;
 use crate::state::ClusterState;
 use crate::time::Timestamp;
-use crate::version::ClusterVersion;
 
 /// Whose renewal information to request.
 #[derive(Debug, Default, PartialEq)]
@@ -18,8 +17,7 @@ pub struct RenewalChecks {
 
 /// Decides for which certificate the leader asks next. Only certificates that it would renew count.
 pub fn renewal_checks(state: &ClusterState, now: Timestamp) -> RenewalChecks {
-    let is_stored = state.cluster_version() >= ClusterVersion::V0_4;
-    let Some(acme) = state.acme().filter(|_| is_stored) else {
+    let Some(acme) = state.acme() else {
         return RenewalChecks::default();
     };
     let hosts = state.route_hosts();

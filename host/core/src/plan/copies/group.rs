@@ -47,7 +47,7 @@ impl Group {
 
     /// Whether the node can get a new copy.
     pub(super) fn can_add_on(&self, node: &Node) -> bool {
-        node.takes_work() && node.knows_copies() && self.can_keep_on(node)
+        node.takes_work() && self.can_keep_on(node)
     }
 
     /// Whether the tasks can stay on the node.

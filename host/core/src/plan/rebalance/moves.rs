@@ -157,13 +157,7 @@ fn can_move(
             .ports
             .iter()
             .any(|port| port.mode == PublishMode::Host);
-    let can_follow = |name: &String| {
-        let knows_copies = task
-            .node
-            .and_then(|node| state.nodes.get(&node))
-            .is_some_and(|node| node.knows_copies());
-        knows_copies && users.get(name.as_str()) == Some(&1)
-    };
+    let can_follow = |name: &String| users.get(name.as_str()) == Some(&1);
 
     let is_seamless = match has_volumes(service) {
         true => template.volumes().all(can_follow),
@@ -274,7 +268,6 @@ impl<'a> Site<'a> {
         let template = &service.spec.task;
         let limit = template.placement.replicas_max_per_node as usize;
         (limit == 0 || self.count(service.id) < limit)
-            && (self.node.knows_copies() || !has_volumes(service))
             && !self.failing.contains(&service.id)
             && filter::node(self.node, template).is_none()
             && filter::shortage(self.node, &self.load, service, template).is_none()

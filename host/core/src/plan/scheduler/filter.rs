@@ -4,9 +4,8 @@ use std::fmt;
 
 use crate::id::{Index, NodeId, ServiceId};
 use crate::limits::SLEEPING_TASKS_PER_NODE_MAX;
-use crate::spec::{EgressRule, PublishMode, PublishedPort, TaskTemplate};
+use crate::spec::{PublishMode, PublishedPort, TaskTemplate};
 use crate::state::{Availability, ClusterState, Node, NodeStatus, Service, Task};
-use crate::version::ClusterVersion;
 
 /// The reason why a node cannot run a task. The variants have the order in which the filters check
 /// them.
@@ -18,8 +17,6 @@ pub(in crate::plan) enum Obstacle {
     Drained,
     Constraint,
     Disk,
-    /// The node runs version 0.2, which would ignore a setting of the task.
-    Version,
     /// The node has the maximum number of tasks that its process supports.
     Full,
     Memory,
@@ -39,7 +36,6 @@ impl fmt::Display for Obstacle {
             Obstacle::Drained => f.write_str("drained"),
             Obstacle::Constraint => f.write_str("excluded by constraints"),
             Obstacle::Disk => f.write_str("without a working disk"),
-            Obstacle::Version => f.write_str("too old for --egress or --keyvalue"),
             Obstacle::Full => f.write_str("full"),
             Obstacle::Memory => f.write_str("short of memory"),
             Obstacle::Cpu => f.write_str("short of CPU"),
@@ -72,20 +68,8 @@ pub(in crate::plan) fn node(node: &Node, template: &TaskTemplate) -> Option<Obst
         (_, Availability::Drain) => Some(Obstacle::Drained),
         _ if !node.satisfies(&template.constraints) => Some(Obstacle::Constraint),
         _ if node.description.disk_problem.is_some() => Some(Obstacle::Disk),
-        _ if is_too_old(node, template) => Some(Obstacle::Version),
         _ => None,
     }
-}
-
-/// The rule `default` does not count, because every new service has it.
-fn is_too_old(node: &Node, template: &TaskTemplate) -> bool {
-    let mut rules = template.egress.rules.iter();
-    let has_own_rules = rules.any(|rule| !matches!(rule, EgressRule::None | EgressRule::Default));
-
-    (has_own_rules || !template.keyvalue.is_empty())
-        && node
-            .cluster_version()
-            .is_some_and(|version| version < ClusterVersion::V0_3)
 }
 
 /// The resources of a node that tasks already use.

@@ -11,8 +11,7 @@ use crate::id::{Index, NetworkId, ServiceId};
 use crate::spec::{
     Automation, ProvenVersion, PublishMode, PublishedPort, ServiceSpec, UpdateProgress, UpdateState,
 };
-use crate::state::Object;
-use crate::version::ClusterVersion;
+use crate::state::{Object, Rule};
 
 use super::super::Writer;
 use super::super::http_route::routed_since;
@@ -203,7 +202,7 @@ impl Writer<'_> {
 
     /// Returns the value of `proven` for a service whose tasks are about to change.
     fn proven_before_change(&self, service: &Service) -> Option<ProvenVersion> {
-        if self.state.cluster_version() >= ClusterVersion::V0_3 {
+        if self.state.follows(Rule::ProvenVersions) {
             Some(service.last_proven())
         } else {
             service.proven.clone()
@@ -214,7 +213,7 @@ impl Writer<'_> {
         UpdateProgress {
             state,
             started_at: self.at,
-            started: if self.state.cluster_version() >= ClusterVersion::V0_3 {
+            started: if self.state.follows(Rule::ProvenVersions) {
                 self.index
             } else {
                 Index(0)

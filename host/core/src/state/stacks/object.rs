@@ -14,7 +14,7 @@ pub struct Object<'a> {
     /// This and the following fields are `None` unless it is a row.
     pub(crate) key: Option<ObjectKey>,
     pub(crate) labels: Option<&'a Labels>,
-    pub(super) created_at: Option<Timestamp>,
+    pub(in crate::state) created_at: Option<Timestamp>,
 }
 
 impl<'a> Object<'a> {

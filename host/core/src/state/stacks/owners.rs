@@ -20,8 +20,7 @@ use imbl::{OrdMap, OrdSet};
 use crate::access::names::{is_named_after, prefixes, stack_label};
 use crate::access::{ObjectKey, ObjectKind, Owner, Ownership};
 use crate::copies::{Fill, SNAPSHOT_SEPARATOR};
-use crate::state::{ClusterState, Object};
-use crate::version::ClusterVersion;
+use crate::state::{ClusterState, Object, Rule};
 
 /// All records, with their lookup tables.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -110,7 +109,7 @@ impl Owners {
 
 impl ClusterState {
     pub(crate) fn records_owners(&self) -> bool {
-        self.cluster_version() >= ClusterVersion::V0_5
+        self.follows(Rule::Ownership)
     }
 
     /// Returns the longest stack in the name that has a deployer or an object, or that is in `also`.

@@ -1,8 +1,10 @@
 //! Checks the names of services, networks and volumes, and the names that tasks resolve.
 //!
 //! Underscores are allowed, because `compose` and `stack` use names such as `project_service`.
+
 use crate::limits::{HOST_NAME_CHARS_MAX, NAME_CHARS_MAX};
 use crate::spec::{ZONE, is_host_name};
+use crate::state::Rule;
 use crate::version::ClusterVersion;
 
 use super::{Checked, invalid};
@@ -19,7 +21,7 @@ pub(super) fn alias(alias: &str, version: ClusterVersion) -> Checked {
 }
 
 pub(super) fn hostname(hostname: &str, version: ClusterVersion) -> Checked {
-    if version < ClusterVersion::V0_4 {
+    if !Rule::DottedNames.holds_in(version) {
         return label("hostname", hostname);
     }
     if is_host_name(hostname) && has_valid_ends(hostname) {
@@ -39,7 +41,7 @@ pub(super) fn outside_zone(noun: &str, name: &str) -> Checked {
 }
 
 fn dotted(noun: &str, name: &str, chars_max: usize, version: ClusterVersion) -> Checked {
-    if version < ClusterVersion::V0_4 {
+    if !Rule::DottedNames.holds_in(version) {
         return label(noun, name);
     }
     if name.len() <= chars_max && is_lowercase_name(name) {

@@ -9,7 +9,7 @@ use crate::test_routes::BLUE;
 
 /// Opens a connection from task 1 to task 2, as node 1 would. Returns the stream of node 1, the
 /// reply, and the end of task 2.
-async fn open_by_hand(capacity_bytes: Option<usize>) -> (BoxStream, Reply, Connection, TaskNet) {
+async fn open_by_hand(capacity_bytes: usize) -> (BoxStream, Reply, Connection, TaskNet) {
     let wire = Wire {
         from: NodeId(1),
         ..Wire::default()
@@ -98,7 +98,7 @@ async fn a_node_that_exceeds_its_credit_or_sends_an_unknown_message_is_reset() {
     let too_much = [&Message::Data(excess).encode()[..], &vec![0; excess]].concat();
 
     for invalid in [too_much, vec![9, 0, 0, 0]] {
-        let (mut stream, reply, mut far, _net) = open_by_hand(Some(1)).await;
+        let (mut stream, reply, mut far, _net) = open_by_hand(1).await;
         let capacity_bytes = PIPE_BYTES_MIN;
         assert_eq!(reply, Reply::Accepted { capacity_bytes });
 
@@ -106,17 +106,6 @@ async fn a_node_that_exceeds_its_credit_or_sends_an_unknown_message_is_reset() {
         let read = timeout(LIMIT, far.read_to_end(&mut Vec::new())).await;
         assert!(read.unwrap().is_err());
     }
-}
-
-#[tokio::test]
-async fn a_node_with_version_0_2_exchanges_plain_data() {
-    let (mut stream, reply, mut far, _net) = open_by_hand(None).await;
-    assert_eq!(reply, Reply::AcceptedWithoutCredit);
-
-    stream.write_u8(1).await.unwrap();
-    assert_eq!(far.read_u8().await.unwrap(), 1);
-    far.write_u8(2).await.unwrap();
-    assert_eq!(stream.read_u8().await.unwrap(), 2);
 }
 
 /// Writes `bytes` in pieces of `piece_bytes`, and returns what the other end sends meanwhile.

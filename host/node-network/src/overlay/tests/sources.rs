@@ -79,7 +79,7 @@ fn the_address_of_a_client_is_valid_only_for_published_ports() {
             source: "203.0.113.9:5000".parse().unwrap(),
             destination: at(address(2), port),
             task,
-            capacity_bytes: None,
+            capacity_bytes: minicloud_net::limits::PIPE_BYTES_DEFAULT,
             first_bytes: 0,
             routed: None,
         };

@@ -5,8 +5,7 @@ use std::time::Duration;
 use minicloud_core::access::{AuditEntry, AuditOutcome};
 use minicloud_core::command::{AccessCommand, Command};
 use minicloud_core::copies::{CopiesCommand, SNAPSHOT_SEPARATOR, replacement_name};
-use minicloud_core::state::ClusterState;
-use minicloud_core::version::ClusterVersion;
+use minicloud_core::state::{ClusterState, Rule};
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep_until, timeout};
 use tracing::info;
@@ -23,7 +22,7 @@ pub(in crate::api) struct RefusalPace(Mutex<Option<Instant>>);
 impl Context {
     /// Returns the command together with its entry, if all managers know the audit log.
     pub(in crate::api) fn audited(&self, state: &ClusterState, command: Command) -> Command {
-        if state.cluster_version() < ClusterVersion::V0_4 {
+        if !state.follows(Rule::AuditLog) {
             return command;
         }
 
@@ -72,7 +71,7 @@ impl Context {
 
     async fn append(&self, entry: AuditEntry) {
         if let Some(cluster) = self.cluster.get()
-            && cluster.state().cluster_version() >= ClusterVersion::V0_4
+            && cluster.state().follows(Rule::AuditLog)
         {
             let command = None;
             let command = AccessCommand::Audit { entry, command }.into();

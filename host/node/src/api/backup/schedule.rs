@@ -12,11 +12,8 @@ use super::super::State;
 use super::super::automation::change;
 use super::super::error::ApiError;
 use super::super::extract::Body;
-use super::super::monitor::settings::check_version;
 use super::super::volume::backup::seal;
 use crate::manager::scheduled_backups::open_access;
-
-const SUBJECT: &str = "scheduled backups need";
 
 #[utoipa::path(
     get,
@@ -52,7 +49,6 @@ pub(crate) async fn set(
     Body(request): Body<SetBackupSchedule>,
 ) -> Result<Json<Changed>, ApiError> {
     let state = api.read().await?;
-    check_version(&state, SUBJECT)?;
     let schedule = Schedule {
         expression: request.schedule,
         timezone: request.timezone,
@@ -97,7 +93,7 @@ pub(crate) async fn set(
 
     // A leader of version 0.5 would understand the default as no volumes.
     let is_misread = volumes.is_empty() && state.cluster_version() < ClusterVersion::V0_6;
-    let access = seal(&api, &state, &request.bucket).await?;
+    let access = seal(&api, &request.bucket).await?;
     let plan = BackupPlan {
         url: request.bucket.url,
         schedule,
@@ -131,7 +127,7 @@ pub(crate) async fn resume(api: State) -> Result<Json<Changed>, ApiError> {
     let mut access = opened.map_err(|error| ApiError::unavailable(format!("{error:#}")))?;
     access.is_paused = false;
 
-    let settings = Box::new((backups.plan.clone(), seal(&api, &state, &access).await?));
+    let settings = Box::new((backups.plan.clone(), seal(&api, &access).await?));
     change(&api, AutomationCommand::ScheduleBackups(Some(settings))).await
 }
 
@@ -145,7 +141,6 @@ pub(crate) async fn resume(api: State) -> Result<Json<Changed>, ApiError> {
     responses((status = 200, body = Changed), ApiError)
 )]
 pub(crate) async fn end(api: State) -> Result<Json<Changed>, ApiError> {
-    check_version(&api.read().await?, SUBJECT)?;
     change(&api, AutomationCommand::ScheduleBackups(None)).await
 }
 

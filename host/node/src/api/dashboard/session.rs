@@ -19,7 +19,6 @@ use minicloud_core::id::SessionId;
 use minicloud_core::limits::DASHBOARD_LOGIN_LIFE;
 use minicloud_core::monitoring::MonitoringCommand;
 use minicloud_core::state::ClusterState;
-use minicloud_core::version::ClusterVersion;
 use sha2::{Digest, Sha256};
 use tokio::time::sleep;
 use tower_service::Service;
@@ -28,7 +27,6 @@ use super::super::access::{Caller, Origin};
 use super::super::certificate::certificate_problem;
 use super::super::error::ApiError;
 use super::super::extract::Params;
-use super::super::monitor::settings::check_version;
 use super::super::route_ports::https_port;
 use super::super::{Context, Shared, State, service};
 use super::{Dashboard, Way};
@@ -64,14 +62,13 @@ pub(crate) async fn offer(
     Params(query): Params<DashboardLoginQuery>,
 ) -> Result<Json<DashboardLogin>, ApiError> {
     let state = api.read().await?;
-    check_version(&state, "the dashboard needs")?;
 
     let (code, code_hash) = secret(&api);
     let user = api.user().map(|user| (user.id, user.generation));
     let id = SessionId(api.random_id());
     let is_exposed =
         !query.direct && state.dashboard_host().is_some() && state.workers_see_sessions();
-    let offer = if is_exposed && state.cluster_version() >= ClusterVersion::V0_5 {
+    let offer = if is_exposed {
         let session = Session {
             id,
             user,
@@ -223,11 +220,8 @@ async fn in_session(
 
 /// Whether a worker can have seen a request that came this way.
 fn is_seen(state: &ClusterState, way: Way) -> bool {
-    // An older cluster does not record which sessions a worker has seen.
-    let is_unknown =
-        state.cluster_version() < ClusterVersion::V0_5 && state.dashboard_host().is_some();
     match way {
-        Way::Direct => is_unknown && state.workers_see_sessions(),
+        Way::Direct => false,
         Way::Host => state.workers_see_sessions(),
         Way::Relayed => true,
     }
@@ -235,12 +229,8 @@ fn is_seen(state: &ClusterState, way: Way) -> bool {
 
 /// Restricts a session on all ways, because the worker could use its secret on another one.
 async fn expose(shared: Arc<Shared>, secret_hash: Hash) -> Result<(), ApiError> {
-    let cluster = shared.cluster()?;
-    if cluster.state().cluster_version() >= ClusterVersion::V0_5 {
-        cluster
-            .propose(SsoCommand::Expose { secret_hash }.into())
-            .await?;
-    }
+    let expose = SsoCommand::Expose { secret_hash };
+    shared.cluster()?.propose(expose.into()).await?;
     Ok(())
 }
 

@@ -2,8 +2,6 @@
 use http::HeaderMap;
 use minicloud_core::command::Command;
 use minicloud_core::monitoring::{MonitoringChange, MonitoringCommand, Webhook};
-use minicloud_core::state::ClusterState;
-use minicloud_core::version::ClusterVersion;
 use minicloud_node_monitor::limits::WEBHOOK_TEST_TIMEOUT;
 use minicloud_node_monitor::otlp::parse_endpoint;
 use minicloud_node_monitor::post::{Poster, parse_url};
@@ -16,14 +14,10 @@ use super::super::error::ApiError;
 
 pub(crate) async fn commands(
     api: &Context,
-    state: &ClusterState,
     mut change: MonitoringChange,
     notify: Option<String>,
 ) -> Result<Vec<Command>, ApiError> {
     let mut commands = Vec::new();
-    if !change.is_empty() || notify.is_some() {
-        check_version(state, "the settings for monitoring need")?;
-    }
 
     if let Some(endpoint) = change.otlp_endpoint.as_mut().filter(|url| !url.is_empty()) {
         *endpoint = parse_endpoint(endpoint).map_err(ApiError::invalid)?;
@@ -41,8 +35,9 @@ pub(crate) async fn commands(
 
     match notify.as_deref() {
         Some("") => commands.push(MonitoringCommand::SetWebhook(None).into()),
-        Some(url) => commands
-            .push(MonitoringCommand::SetWebhook(Some(webhook(api, state, url).await?)).into()),
+        Some(url) => {
+            commands.push(MonitoringCommand::SetWebhook(Some(webhook(api, url).await?)).into())
+        }
         None => {}
     }
     Ok(commands)
@@ -68,19 +63,9 @@ pub(crate) async fn try_webhook(api: &Context, url: &str) -> Option<String> {
     ))
 }
 
-/// `subject` is the start of the sentence.
-pub(crate) fn check_version(state: &ClusterState, subject: &str) -> Result<(), ApiError> {
-    if state.cluster_version() < ClusterVersion::V0_4 {
-        return Err(ApiError::conflict(format!(
-            "{subject} version 0.4 on all managers; upgrade them first"
-        )));
-    }
-    Ok(())
-}
-
-async fn webhook(api: &Context, state: &ClusterState, url: &str) -> Result<Webhook, ApiError> {
+async fn webhook(api: &Context, url: &str) -> Result<Webhook, ApiError> {
     let url = parse_url("--notify", url).map_err(ApiError::invalid)?;
-    let sealed = store(api, state)?.seal(url.as_str().as_bytes()).await;
+    let sealed = store(api)?.seal(url.as_str().as_bytes()).await;
     let sealed = sealed.map_err(|error| ApiError::unavailable(error.to_string()))?;
     Ok(Webhook::new(url.origin().ascii_serialization(), sealed))
 }

@@ -10,9 +10,8 @@ use minicloud_core::id::ServiceId;
 use minicloud_core::spec::{Image, ServiceSpec};
 use minicloud_core::state::ClusterState;
 use minicloud_node_consensus::cluster::ProposeError;
-use minicloud_service_spec::{self as spec, egress_network};
+use minicloud_service_spec::{self as spec};
 
-use super::super::client_version::ClientVersion;
 use super::super::error::ApiError;
 use super::super::extract::Body;
 use super::super::{Context, State, sql, transfer};
@@ -51,7 +50,6 @@ pub(crate) async fn check(
     }
     for name in &networks {
         api.check_name(&state, ObjectKind::Network, name, &spec.labels)?;
-        spec::check_name_version(&state, name)?;
     }
     Ok(Json(Checked { image: digest }))
 }
@@ -67,7 +65,6 @@ pub(crate) async fn check(
 )]
 pub(crate) async fn declare(
     api: State,
-    client: ClientVersion,
     Body(request): Body<CreateService>,
 ) -> Result<Json<Declared>, ApiError> {
     let name = request
@@ -109,7 +106,6 @@ pub(crate) async fn declare(
                 (id, Outcome::Created, command)
             }
             Some(service) => {
-                client.restore_rules(&mut spec.routes, &service.spec.routes);
                 spec.continue_from(&service.spec);
 
                 if spec == *service.spec {
@@ -147,7 +143,7 @@ pub(crate) async fn declare(
 pub(crate) async fn described_spec(
     api: &Context,
     state: &ClusterState,
-    mut request: CreateService,
+    request: CreateService,
     image: Image,
     defaults: ImageDefaults,
 ) -> Result<(ServiceSpec, Vec<String>), ApiError> {
@@ -156,7 +152,6 @@ pub(crate) async fn described_spec(
             "only a request to create a service can have 'copy_of'; remove the field",
         ));
     }
-    let ignored = egress_network::ignore_in_create(state, &mut request);
     let has_no_rules = request.change.egress.rules.is_empty();
     let mut spec = spec::create(state, request, image, defaults)?;
     spec::check_version(state, &spec)?;
@@ -172,7 +167,6 @@ pub(crate) async fn described_spec(
         spec.task.egress.rules.clear();
     }
 
-    let mut warnings = spec::warnings(state, &spec);
-    warnings.extend(ignored);
+    let warnings = spec::warnings(state, &spec);
     Ok((spec, warnings))
 }

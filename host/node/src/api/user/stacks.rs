@@ -4,7 +4,6 @@ use minicloud_client::types::{AssignObjects, Changed};
 use minicloud_core::access::ObjectKind;
 use minicloud_core::command::AccessCommand;
 use minicloud_core::state::{ClusterState, StackConflict};
-use minicloud_core::version::ClusterVersion;
 
 use super::super::error::ApiError;
 use super::super::extract::Body;
@@ -86,11 +85,6 @@ pub(super) fn conflicts_of(state: &ClusterState, user: &str) -> Option<String> {
 }
 
 async fn change(api: &Context, command: AccessCommand) -> Result<Changed, ApiError> {
-    if api.read().await?.cluster_version() < ClusterVersion::V0_5 {
-        return Err(ApiError::conflict(
-            "recording the stack of an object needs version 0.5 on all managers; upgrade them first",
-        ));
-    }
     Ok(Changed {
         index: api.change(command.into()).await?.index,
         warnings: Vec::new(),

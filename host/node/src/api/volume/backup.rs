@@ -15,7 +15,6 @@ use minicloud_core::command::Command;
 use minicloud_core::copies::{ContinuousBackup, CopiesCommand};
 use minicloud_core::limits::BACKUP_RETENTION_DEFAULT;
 use minicloud_core::state::{ClusterState, Volume};
-use minicloud_core::version::ClusterVersion;
 use minicloud_node_volumes::limits::{BACKUP_INTERVAL_MAX, BACKUP_INTERVAL_MIN};
 use zeroize::Zeroizing;
 
@@ -23,7 +22,7 @@ use super::super::certificate::store;
 use super::super::error::ApiError;
 use super::super::extract::Body;
 use super::super::{Context, State};
-use super::site::{self, Site, change};
+use super::site::{Site, change};
 use crate::manager::buckets::BucketService;
 use crate::worker::volumes::work::Job;
 use path::Claim;
@@ -48,7 +47,7 @@ pub(crate) async fn set(
     Path(name): Path<String>,
     Body(request): Body<SetVolumeBackup>,
 ) -> Result<Json<Changed>, ApiError> {
-    let state = site::read(&api).await?;
+    let state = api.read().await?;
     let volume = state.find_volume(&name)?;
     let old = volume.backup.as_deref();
     check_interval(request.interval_ms)?;
@@ -81,7 +80,7 @@ pub(crate) async fn set(
     (access.interval_ms, access.is_paused) = (request.interval_ms.or(interval_ms), false);
 
     let claim = Claim::prepare(&state, volume, stored.as_ref(), &mut access).await?;
-    let sealed = seal(&api, &state, &access).await?;
+    let sealed = seal(&api, &access).await?;
     let writer = sealed.id;
     let backup = ContinuousBackup::new(access.url.clone(), retention_ms, sealed);
     let backup = Some(Arc::new(backup));
@@ -112,7 +111,7 @@ pub(crate) async fn set(
     responses((status = 200, body = Changed), ApiError)
 )]
 pub(crate) async fn end(api: State, Path(name): Path<String>) -> Result<Json<Changed>, ApiError> {
-    let state = site::read(&api).await?;
+    let state = api.read().await?;
     commit(&api, state.find_volume(&name)?, None).await
 }
 
@@ -127,7 +126,7 @@ pub(crate) async fn end(api: State, Path(name): Path<String>) -> Result<Json<Cha
     responses((status = 200, body = BackupKey), ApiError)
 )]
 pub(crate) async fn key(api: State, Path(name): Path<String>) -> Result<Json<BackupKey>, ApiError> {
-    let state = site::read(&api).await?;
+    let state = api.read().await?;
     let volume = state.find_volume(&name)?;
     let key = stored_access(&api, &state, volume).await?.key;
     api.record("volume backup key", &volume.spec.name).await;
@@ -150,7 +149,7 @@ pub(crate) async fn verify(
     Path(name): Path<String>,
     Body(request): Body<VerifyBackup>,
 ) -> Result<Json<VerifiedBackup>, ApiError> {
-    let state = site::read(&api).await?;
+    let state = api.read().await?;
     let volume = state.find_volume(&name)?;
     let name = &volume.spec.name;
     let url = &volume.backup.as_ref().ok_or_else(|| no_backup(volume))?.url;
@@ -166,14 +165,6 @@ pub(crate) async fn verify(
     }
 
     let site = Site::of(&state, volume, "verify the backup of")?;
-    if let Some(node) = state.nodes.get(&site.node)
-        && ClusterVersion::of_program(&node.description.version) < Some(ClusterVersion::V0_5)
-    {
-        return Err(ApiError::conflict(format!(
-            "node {} has the volume, and runs the older version {}; upgrade it first",
-            node.hostname, node.description.version
-        )));
-    }
 
     api.record("volume backup verify", name).await;
     let bucket = Box::new(request.bucket);
@@ -224,11 +215,10 @@ async fn commit(
 /// Encrypts the access to a bucket for the state of the cluster.
 pub(in crate::api) async fn seal(
     api: &Context,
-    state: &ClusterState,
     bucket: &BucketAccess,
 ) -> Result<SealedKey, ApiError> {
     let json = check_access(bucket)?;
-    let sealed = store(api, state)?.seal(&json).await;
+    let sealed = store(api)?.seal(&json).await;
     sealed.map_err(|error| ApiError::unavailable(error.to_string()))
 }
 

@@ -11,7 +11,6 @@ use minicloud_core::copies::{CopiesChange, CopiesCommand, CopySet};
 use minicloud_core::id::{NodeId, VolumeId};
 use minicloud_core::state::{ClusterState, NodeStatus, Volume};
 use minicloud_core::time::Timestamp;
-use minicloud_core::version::ClusterVersion;
 use minicloud_node_volumes::CopyStatus;
 
 use super::super::error::ApiError;
@@ -37,7 +36,8 @@ pub(crate) async fn update(
 ) -> Result<Json<Changed>, ApiError> {
     let state = api.read().await?;
     let id = state.find_volume(&name)?.id;
-    let index = api.change(configure(&state, id, change)?).await?.index;
+    let configure = CopiesCommand::Configure { volume: id, change };
+    let index = api.change(Command::ChangeCopies(configure)).await?.index;
 
     let state = api.cluster()?.state();
     let mut warnings = warnings(&state, id);
@@ -175,21 +175,6 @@ fn loss(
         );
     }
     loss
-}
-
-pub(super) fn configure(
-    state: &ClusterState,
-    volume: VolumeId,
-    change: CopiesChange,
-) -> Result<Command, ApiError> {
-    // An old manager could not read the command.
-    if state.cluster_version() < ClusterVersion::V0_4 {
-        state.check_copies_supported()?;
-    }
-    Ok(Command::ChangeCopies(CopiesCommand::Configure {
-        volume,
-        change,
-    }))
 }
 
 pub(super) fn warnings(state: &ClusterState, volume: VolumeId) -> Vec<String> {

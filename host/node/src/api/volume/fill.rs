@@ -5,7 +5,6 @@ use minicloud_core::command::Command;
 use minicloud_core::copies::{CopiesCommand, Fill, Filled};
 use minicloud_core::id::{Index, VolumeId};
 use minicloud_core::state::Volume;
-use minicloud_core::version::ClusterVersion;
 use minicloud_node_consensus::cluster::ProposeError;
 
 use super::super::Context;
@@ -25,9 +24,6 @@ impl Filling {
     pub(super) async fn begin(api: &Arc<Context>, mut fill: Fill) -> Result<Filling, ApiError> {
         let id = VolumeId(api.random_id());
         fill.volume = id;
-        if api.cluster()?.state().cluster_version() < ClusterVersion::V0_5 {
-            fill.source = None;
-        }
         let api = Arc::clone(api);
         let filling = Filling {
             api,

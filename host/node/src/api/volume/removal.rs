@@ -6,11 +6,10 @@ use axum::extract::Path;
 use minicloud_client::types::{
     Changed, ChangedVolume, DeletedVolume, ExternalVolume, RemoveVolume, UndeleteVolume,
 };
-use minicloud_core::command::{Command, Rejection};
+use minicloud_core::command::Command;
 use minicloud_core::copies::{CopiesCommand, Undelete};
 use minicloud_core::id::VolumeId;
 use minicloud_core::state::{ClusterState, Object, Volume};
-use minicloud_core::version::ClusterVersion;
 use tokio::time::timeout;
 
 use super::super::error::ApiError;
@@ -40,9 +39,11 @@ pub(crate) async fn remove(
     };
 
     let (id, name) = (volume.id, &volume.spec.name);
-    let command = match !request.purge && can_keep(&state) {
-        true => Command::ChangeCopies(CopiesCommand::Delete { volume: id }),
-        false => Command::RemoveVolume { id },
+    let command = if request.purge {
+        Command::RemoveVolume { id }
+    } else {
+        check_can_keep(&state, volume)?;
+        Command::ChangeCopies(CopiesCommand::Delete { volume: id })
     };
     let mut changed = ChangedVolume {
         index: api.change(command).await?.index,
@@ -52,9 +53,6 @@ pub(crate) async fn remove(
 
     if changed.kept.is_none() {
         changed.warnings.extend(wait_for_nodes(&api, volume).await?);
-    }
-    if !request.purge {
-        changed.warnings.extend(not_kept(&state, volume));
     }
     if state.snapshots_of(name).next().is_some() {
         changed.warnings.push(format!(
@@ -156,10 +154,6 @@ pub(crate) async fn set_external(
         volume: state.find_volume(&name)?.id,
         is_external: request.is_external,
     };
-    if state.cluster_version() < ClusterVersion::V0_5 {
-        let reason = "this needs version 0.5 on all managers; upgrade them first";
-        return Err(Rejection::Conflict(reason.to_owned()).into());
-    }
 
     let index = api.change(Command::ChangeCopies(command)).await?.index;
     let warnings = Vec::new();
@@ -184,30 +178,22 @@ pub(super) fn check_replaced(
 pub(in crate::api) fn time_kept(state: &ClusterState, volume: &Volume) -> Duration {
     let has_data = volume.node.is_some() && !volume.is_filling;
     let is_preview = state.preview_of(&volume.spec.name).is_some();
-    match has_data && !is_preview && not_kept(state, volume).is_none() {
+    match has_data && !is_preview {
         true => state.volume_defaults().keep_deleted(),
         false => Duration::ZERO,
     }
 }
 
-/// Returns a warning if the removal of the volume deletes data only because a node is too old to keep it.
-pub(super) fn not_kept(state: &ClusterState, volume: &Volume) -> Option<String> {
-    let node = state.nodes.get(&volume.node?)?;
-    let is_old = node.cluster_version() < Some(ClusterVersion::V0_4);
-    let need = match can_keep(state) {
-        false => "version 0.5 on all managers".to_owned(),
-        true if is_old => format!("version 0.4 on node {}", node.hostname),
-        true => return None,
-    };
-    Some(format!(
-        "the data of '{}' is deleted for good, because keeping it needs {need}",
-        volume.spec.name
-    ))
-}
-
-/// Whether all managers know how to keep the data of a removed volume.
-pub(super) fn can_keep(state: &ClusterState) -> bool {
-    state.cluster_version() >= ClusterVersion::V0_5
+/// The state would delete the data for good if its node has not been upgraded since version 0.3.
+pub(super) fn check_can_keep(state: &ClusterState, volume: &Volume) -> Result<(), ApiError> {
+    let node = volume.node.and_then(|node| state.nodes.get(&node));
+    match node.filter(|node| node.cluster_version().is_some() && !node.knows_copies()) {
+        Some(node) => Err(ApiError::conflict(format!(
+            "node {} is too old to keep the data of '{}'; start it with the new binary, or use --purge",
+            node.hostname, volume.spec.name
+        ))),
+        None => Ok(()),
+    }
 }
 
 /// Returns `None` unless the volume was removed, and its data is kept.

@@ -18,7 +18,7 @@ use super::super::{Context, State};
 use super::backup::{check_source, stored_access};
 use super::fill::Filling;
 use super::removal;
-use super::site::{self, Site, first_node};
+use super::site::{Site, first_node};
 use super::snapshots::{check_not_snapshot, fill_from};
 use crate::worker::volumes::work::{Downloaded, Job};
 
@@ -44,7 +44,7 @@ pub(crate) async fn restore(
     Body(request): Body<RestoreVolume>,
 ) -> Result<Json<RestoredVolume>, ApiError> {
     check_not_snapshot(&name)?;
-    let state = site::read(&api).await?;
+    let state = api.read().await?;
     // A new name must not be taken for the start of an id.
     let old = state
         .volume_named(&name)
@@ -59,6 +59,9 @@ pub(crate) async fn restore(
         None => grants.check_owns("volume", &name),
     })?;
     removal::check_replaced(&name, old.map(|old| old.id), request.replaces)?;
+    if let Some(old) = old.filter(|_| !request.purge) {
+        removal::check_can_keep(&state, old)?;
+    }
     let source = source(&api, &state, &name, &request).await?;
     if !request.force {
         state.check_volume_unused(&name)?;
@@ -81,15 +84,11 @@ pub(crate) async fn restore(
     let mut filled = Filled::default();
     (filled.replaces, filled.restarts_tasks) = (old.map(|old| old.id), request.force);
     filled.size_bytes = size_bytes;
-    filled.keeps_replaced = !request.purge && removal::can_keep(&state);
+    filled.keeps_replaced = !request.purge;
     filling.finish(filled).await?;
 
     let now = api.cluster()?.state();
     restored.kept = old.and_then(|old| removal::kept(&now, old.id));
-    let replaced = old.filter(|old| !request.purge && !old.is_filling);
-    restored
-        .warnings
-        .extend(replaced.and_then(|old| removal::not_kept(&state, old)));
     Ok(Json(restored))
 }
 

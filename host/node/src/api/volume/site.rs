@@ -26,7 +26,7 @@ pub(super) struct Site {
 impl Site {
     /// `verb` says what the user wants to do with the volume. One without a node gets one.
     pub(super) async fn find(api: &Context, name: &str, verb: &str) -> Result<Site, ApiError> {
-        let mut state = read(api).await?;
+        let mut state = api.read().await?;
         let volume = Arc::clone(state.find_volume(name)?);
         api.check_data_of(&state, &volume)?;
         if volume.is_filling {
@@ -125,13 +125,6 @@ pub(in crate::api) fn has_left(state: &ClusterState, old: &Volume) -> bool {
     let now = state.volumes.get(&old.id);
     let now = now.filter(|row| !row.removing && row.deletion().is_none());
     now.is_none_or(|now| old.copy_set.is_none() && old.node.is_some() && now.node != old.node)
-}
-
-/// Returns the current state, if all nodes know the commands for the data of volumes.
-pub(super) async fn read(api: &Context) -> Result<ClusterState, ApiError> {
-    let state = api.read().await?;
-    state.check_nodes_know("the commands for the data of volumes")?;
-    Ok(state)
 }
 
 pub(super) async fn change(api: &Context, command: CopiesCommand) -> Result<Index, ApiError> {

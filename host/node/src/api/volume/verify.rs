@@ -10,7 +10,7 @@ use super::super::State;
 use super::super::error::ApiError;
 use super::super::extract::Body;
 use super::super::task::node_name;
-use super::site::{self, Site};
+use super::site::Site;
 use crate::worker::volumes::work::Job;
 
 #[utoipa::path(
@@ -29,7 +29,7 @@ pub(crate) async fn verify(
     Path(name): Path<String>,
     Body(request): Body<VerifyVolume>,
 ) -> Result<Json<VerifiedVolume>, ApiError> {
-    let state = site::read(&api).await?;
+    let state = api.read().await?;
     let volume = state.find_volume(&name)?;
     api.check_data_of(&state, volume)?;
     let Some(set) = volume.roles().filter(|set| set.in_sync.len() > 1) else {

@@ -68,7 +68,7 @@ impl Sessions {
         }
     }
 
-    /// Whether this copy deserves an event. A copy with version 0.3 or older asks again and again.
+    /// Whether this copy deserves an event.
     pub(super) fn is_news(&self, node: NodeId, copy: SocketAddr) -> bool {
         let mut reported = self.reported.lock();
         reported.retain(|_, (_, at)| at.elapsed() < COPY_REPORT_INTERVAL);
@@ -138,7 +138,7 @@ mod tests {
             address: SocketAddr::from(([127, 0, 0, host], 2377)),
             description: Default::default(),
             seen: Default::default(),
-            fingerprint: None,
+            fingerprint: Box::default(),
             process: Some(Process {
                 place: Some(place.into()),
                 started: Timestamp(started),

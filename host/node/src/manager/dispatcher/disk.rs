@@ -3,7 +3,6 @@ use minicloud_core::command::Command;
 use minicloud_core::id::NodeId;
 use minicloud_core::spec::DiskProblem;
 use minicloud_core::state::ClusterState;
-use minicloud_core::version::ClusterVersion;
 use tokio::time::sleep;
 use tracing::debug;
 
@@ -29,7 +28,7 @@ impl Dispatcher {
 /// Older managers would drop the problem, and their states would differ from the others.
 fn correction(state: &ClusterState, node: NodeId, problem: Option<DiskProblem>) -> Option<Command> {
     let row = state.nodes.get(&node)?;
-    if row.description.disk_problem == problem || state.cluster_version() < ClusterVersion::V0_4 {
+    if row.description.disk_problem == problem || state.awaits_upgrade() {
         return None;
     }
 

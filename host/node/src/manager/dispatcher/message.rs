@@ -33,18 +33,18 @@ pub(crate) enum ToLeader {
     VolumesRemoved {
         volumes: Vec<VolumeId>,
     },
-    /// The interfaces of the node have these public addresses. Since cluster version 0.3.
+    /// The interfaces of the node have these public addresses.
     PublicAddresses {
         addresses: Vec<IpAddr>,
     },
-    /// Steps for the volumes that the node leads. Since cluster version 0.4.
+    /// Steps for the volumes that the node leads.
     Proposals {
         proposals: Vec<Proposal>,
     },
-    /// Instead of a session: asks any node which address it has for the sender, and who leads. Since version 0.4.
+    /// Instead of a session: asks any node which address it has for the sender, and who leads.
     Locate,
     /// Instead of a session: the sender is a copy of the receiver, and stops if the answer is
-    /// [`ToNode::Heard`]. Since version 0.4.
+    /// [`ToNode::Heard`].
     CopyGivesUp,
 }
 
@@ -57,12 +57,11 @@ pub(crate) struct Hello {
     /// The index of the node's view from an earlier session. The node never gets an older view.
     #[serde(default)]
     pub(crate) seen: Index,
-    /// Versions up to 0.3 do not send this.
     #[serde(default)]
     pub(crate) process: Option<Process>,
-    /// The rows that the node has. Versions up to 0.3 do not send this, and get no [`ToNode::Patch`].
+    /// The rows that the node has.
     #[serde(default)]
-    pub(crate) fingerprint: Option<Box<Fingerprint>>,
+    pub(crate) fingerprint: Box<Fingerprint>,
 }
 
 /// Distinguishes the processes that use the identity of one node.
@@ -106,7 +105,7 @@ pub(crate) enum ToNode {
     /// The answer to a heartbeat.
     Heard,
     /// The node is a copy of the one that has the session, and must stop. The stream ends after this
-    /// message. Only for nodes that have sent [`Hello::process`].
+    /// message.
     Copy { original: SocketAddr },
     /// The answer to [`ToLeader::Locate`].
     Located {

@@ -103,9 +103,9 @@ impl Pieces {
 }
 
 fn node_bytes(node: &NodeEndpoint) -> usize {
-    let networks = node.task_addresses.iter().flatten();
+    let networks = node.task_addresses.iter();
     let addresses: usize = networks.map(|(_, addresses)| addresses.len()).sum();
-    let public = node.public_addresses.as_ref().map_or(0, Vec::len);
+    let public = node.public_addresses.len();
     ROW_BYTES + ADDRESS_BYTES * addresses + PUBLIC_ADDRESS_BYTES * public
 }
 

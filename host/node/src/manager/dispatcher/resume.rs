@@ -67,10 +67,7 @@ struct Checksums {
 impl Dispatcher {
     /// Returns what the node has from its earlier sessions.
     pub(super) fn resume(&self, node: NodeId, hello: &Hello) -> Sent {
-        let Some(fingerprint) = &hello.fingerprint else {
-            return Sent::default();
-        };
-
+        let fingerprint = &hello.fingerprint;
         let published = self.published.borrow().clone();
         let has_view = fingerprint.index > Index(0);
         let found = published.filter(|_| has_view).and_then(|now| {

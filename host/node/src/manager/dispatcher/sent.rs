@@ -16,11 +16,9 @@ use super::pieces::pieces;
 use crate::limits::VIEW_FRAME_BYTES;
 
 /// The last data that was sent to the node.
-#[derive(Default)]
 pub(super) struct Sent {
     view: NodeView,
-    /// `None` for a node before version 0.4, which gets only whole rows.
-    base: Option<Base>,
+    base: Base,
     /// Whether this session has sent a view.
     pub(super) has_begun: bool,
     pub(super) volumes_to_remove: Vec<VolumeId>,
@@ -34,12 +32,13 @@ pub(super) struct Update {
 }
 
 impl Sent {
-    /// For a node that has this view, and that understands patches.
+    /// For a node that has this view.
     pub(super) fn starting_from(view: NodeView, base: Base) -> Sent {
         Sent {
             view,
-            base: Some(base),
-            ..Sent::default()
+            base,
+            has_begun: false,
+            volumes_to_remove: Vec::new(),
         }
     }
 
@@ -52,15 +51,12 @@ impl Sent {
         clock: LeaderClock,
     ) -> io::Result<Option<Update>> {
         let next = now.views.of(node);
-        let mut common = None;
-        if let Some(base) = &mut self.base {
-            let frames = now.common.since(*base, &self.view, &next)?;
-            common = Some(frames).filter(|frames| !frames.bytes.is_empty());
+        let frames = now.common.since(self.base, &self.view, &next)?;
+        let common = Some(frames).filter(|frames| !frames.bytes.is_empty());
 
-            *base = Base::Published(next.index);
-            self.view.routes = next.routes.clone();
-            self.view.nodes = next.nodes.clone();
-        }
+        self.base = Base::Published(next.index);
+        self.view.routes = next.routes.clone();
+        self.view.nodes = next.nodes.clone();
 
         let mut own = view::delta(&self.view, &next);
         let has_common_rows = common.as_ref().is_some_and(|frames| frames.has_rows);

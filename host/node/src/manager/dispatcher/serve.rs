@@ -10,7 +10,6 @@ use minicloud_core::id::{Index, NodeId, TaskId, VolumeId};
 use minicloud_core::limits::PUBLIC_ADDRESSES_MAX;
 use minicloud_core::state::ClusterState;
 use minicloud_core::task::TaskStatus;
-use minicloud_core::version::ClusterVersion;
 use minicloud_node_consensus::cluster::ProposeError;
 use minicloud_node_transport::BoxStream;
 use minicloud_node_transport::frame;
@@ -234,9 +233,7 @@ impl Dispatcher {
             let addresses = reports.borrow_and_update().clone();
             let command = Command::SetPublicAddresses { node, addresses };
 
-            if self.replicated.state().cluster_version() >= ClusterVersion::V0_3
-                && let Err(error) = self.replicated.propose(command).await
-            {
+            if let Err(error) = self.replicated.propose(command).await {
                 debug!(%node, %error, "cannot record the public addresses of a node");
             }
             tokio::time::sleep(PUBLIC_ADDRESSES_INTERVAL).await;

@@ -102,7 +102,7 @@ impl Fixture {
             description: NodeDescription::default(),
             seen,
             process: None,
-            fingerprint: has.map(|view| Box::new(Fingerprint::of(view))),
+            fingerprint: Box::new(has.map(Fingerprint::of).unwrap_or_default()),
         };
         frame::write(&mut stream, &ToLeader::Hello(hello))
             .await
@@ -260,9 +260,8 @@ async fn a_session_starts_with_the_complete_view_and_continues_with_deltas() {
     let fixture = Fixture::new();
     let mut session = fixture.connect(1).await;
     let full = session.next_view().await;
-    assert_eq!(full.len(), 1);
     assert_eq!(full[0].from, Index(0));
-    assert_eq!(full[0].nodes_put.len(), 3);
+    assert_eq!(session.view.nodes.len(), 3);
 
     let task = fixture.task(7, 1);
     while !session.view.tasks.contains_key(&task) {
@@ -344,6 +343,29 @@ async fn a_node_reports_only_its_own_tasks_and_only_changes_are_proposed() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_node_that_is_too_old_gets_no_session() {
+    let fixture = Fixture::new();
+    let mut stream = fixture.dial(1);
+    let hello = Hello {
+        hostname: "host-2".into(),
+        address: address(2),
+        description: NodeDescription {
+            version: "0.4.0".into(),
+            ..NodeDescription::default()
+        },
+        seen: Index(0),
+        process: None,
+        fingerprint: Box::default(),
+    };
+
+    let answer: ToNode = frame::ask(&mut stream, &ToLeader::Hello(hello))
+        .await
+        .unwrap();
+    let reason = refusal_of_old_node();
+    assert_eq!(answer, ToNode::Refused { reason });
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_description_is_proposed_only_when_it_has_changed() {
     let fixture = Fixture::new();
     fixture.connect(1).await.next_view().await;
@@ -360,7 +382,7 @@ async fn a_description_is_proposed_only_when_it_has_changed() {
         description: description.clone(),
         seen: Index(0),
         process: None,
-        fingerprint: None,
+        fingerprint: Box::default(),
     };
     frame::write(&mut stream, &ToLeader::Hello(hello))
         .await
@@ -493,7 +515,7 @@ async fn a_node_that_is_not_a_member_is_refused() {
         description: NodeDescription::default(),
         seen: Index(0),
         process: None,
-        fingerprint: None,
+        fingerprint: Box::default(),
     };
     frame::write(&mut stream, &ToLeader::Hello(hello))
         .await
@@ -533,7 +555,7 @@ async fn an_invalid_message_ends_only_its_own_stream() {
         description: NodeDescription::default(),
         seen: Index(0),
         process: None,
-        fingerprint: None,
+        fingerprint: Box::default(),
     };
     twice.send(ToLeader::Hello(hello)).await;
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use minicloud_core::command::{Command, Rejection};
 use minicloud_core::state::{ClusterState, Role};
-use minicloud_core::version::ClusterVersion;
+use minicloud_core::version::{ClusterVersion, refusal_of_old_node};
 use minicloud_node_base::env::Env;
 use minicloud_node_consensus::cluster::{Cluster, ProposeError};
 use minicloud_node_consensus::token::{Secret, role_of};
@@ -130,23 +130,13 @@ impl JoinHandler {
 
         let needed = state.cluster_version();
         let known = ClusterVersion::of_program(&request.version).unwrap_or_default();
+        if known < ClusterVersion::PREVIOUS {
+            return Err(Denied::Refused(refusal_of_old_node()));
+        }
         if role == Role::Manager && known < needed {
             return Err(Denied::Refused(format!(
                 "managers of this cluster need minicloud {needed} or later; upgrade this node first"
             )));
-        }
-
-        if known < ClusterVersion::V0_5 && state.has_route_rules_of_0_5() {
-            return Err(Denied::Refused(
-                "the routes of this cluster need minicloud 0.5 or later; upgrade this node first"
-                    .into(),
-            ));
-        }
-        if known < ClusterVersion::V0_4 && state.has_route_rules() {
-            return Err(Denied::Refused(
-                "the routes of this cluster need minicloud 0.4 or later; upgrade this node first"
-                    .into(),
-            ));
         }
 
         let authority = authority(&state)?;

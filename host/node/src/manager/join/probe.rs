@@ -5,8 +5,7 @@
 //! waits for them on its socket. The manager also sends some to the address from which the request comes. If only
 //! those arrive, the error can name the right address.
 //!
-//! A probe is a [`JoinRequest`] without a signing request. Managers before 0.5 cannot decode it and end the stream.
-//! They prove only that they can be reached.
+//! A probe is a [`JoinRequest`] without a signing request.
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 

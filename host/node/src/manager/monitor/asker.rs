@@ -6,7 +6,6 @@ use std::time::Duration;
 use futures::future::join_all;
 use minicloud_core::id::{Index, NodeId, ServiceId, TaskId};
 use minicloud_core::state::{ClusterState, Node, NodeStatus};
-use minicloud_core::version::ClusterVersion;
 use minicloud_node_transport::limits::QUERY_TIMEOUT;
 use minicloud_node_transport::peers::Peers;
 use minicloud_node_transport::{BoxStream, StreamKind, frame, memory_stream};
@@ -87,5 +86,5 @@ impl Asker {
 }
 
 pub(super) fn can_answer(node: &Node) -> bool {
-    node.status != NodeStatus::Down && node.cluster_version() >= Some(ClusterVersion::V0_4)
+    node.status != NodeStatus::Down
 }

@@ -1,6 +1,6 @@
 //! The directory `identity`: the key of the node and its certificates, the key for stateless
 //! resets, and on managers the keys that encrypt secrets. `member` reads and writes them.
-use minicloud_node_base::disk::{FileError, create_dir, read_if_exists, remove_file, write_atomic};
+use minicloud_node_base::disk::{FileError, create_dir, read_if_exists, write_atomic};
 use minicloud_node_base::env::Random;
 use minicloud_node_transport::identity::Identity;
 use minicloud_node_transport::quic::ResetKey;
@@ -8,11 +8,10 @@ use zeroize::Zeroizing;
 
 use super::{DataDir, IDENTITY};
 use crate::manager::seal::SealKeys;
+use crate::migrate;
 
 /// The file with the key of the node, its certificate, and the certificate of the authority.
 const NODE_PEM: &str = "node.pem";
-/// The three files in which version 0.1 stored the same data.
-const NODE_PEM_PARTS: [&str; 3] = ["node.key", "node.crt", "ca.crt"];
 
 impl DataDir {
     /// Reads the key and the certificates of the node.
@@ -24,24 +23,10 @@ impl DataDir {
         };
         let text = match read_if_exists(&path)? {
             Some(text) => text,
-            None => self
-                .identity_in_parts()?
+            None => migrate::identity::read_parts(&self.path.join(IDENTITY))?
                 .ok_or_else(|| damaged("the file does not exist".into()))?,
         };
         Identity::from_pem(&Zeroizing::new(text)).map_err(|error| damaged(error.to_string()))
-    }
-
-    /// Reads the three files of version 0.1. Returns `None` if one of them does not exist.
-    fn identity_in_parts(&self) -> Result<Option<Vec<u8>>, FileError> {
-        let folder = self.path.join(IDENTITY);
-        let mut text = Vec::new();
-        for part in NODE_PEM_PARTS {
-            match read_if_exists(&folder.join(part))? {
-                Some(part) => text.extend(part),
-                None => return Ok(None),
-            }
-        }
-        Ok(Some(text))
     }
 
     /// Stores the key and the certificates in one file, so that they change together. If a crash
@@ -50,11 +35,7 @@ impl DataDir {
         let folder = self.path.join(IDENTITY);
         create_dir(&folder)?;
         write_atomic(&folder.join(NODE_PEM), identity.to_pem().as_bytes())?;
-
-        for part in NODE_PEM_PARTS {
-            remove_file(&folder.join(part))?;
-        }
-        Ok(())
+        migrate::identity::remove_parts(&folder)
     }
 
     /// Opens the store of the keys that encrypt secrets. Only managers have such keys.
@@ -124,7 +105,7 @@ mod tests {
             .map(|(at, _)| at)
             .chain([text.len()])
             .collect();
-        for (part, range) in NODE_PEM_PARTS.iter().zip(starts.windows(2)) {
+        for (part, range) in migrate::identity::PARTS.iter().zip(starts.windows(2)) {
             fs::write(folder.join(part), &text[range[0]..range[1]]).unwrap();
         }
         assert_eq!(dir.identity().unwrap().certificate, old.certificate);

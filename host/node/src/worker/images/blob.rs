@@ -35,7 +35,7 @@ enum BlobRequest {
     Put {
         digest: Digest,
         size_bytes: u64,
-        /// The sender has a patch for this component. A node before 0.5 ignores that.
+        /// The sender has a patch for this component.
         #[serde(default)]
         base: Option<Digest>,
     },

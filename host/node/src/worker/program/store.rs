@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use minicloud_core::spec::Digest;
 use minicloud_core::upgrade::is_newer;
+use minicloud_core::version::{UPGRADE_ALL, is_too_old};
 use minicloud_node_base::disk;
 use minicloud_node_base::limits::PROGRAM_BYTES_MAX;
 use minicloud_node_base::program_bundle;
@@ -115,6 +116,27 @@ impl Programs {
         })
         .await??;
         Ok((digest, version))
+    }
+
+    /// Fails if this program is on trial in place of one that is too old. The cluster then rolls back.
+    pub async fn check_trial(&self) -> io::Result<()> {
+        if !self.all().any(|program| program.is_trial()) {
+            return Ok(());
+        }
+
+        let installed = timeout(PROGRAM_VERSION_TIMEOUT, version_of(&self.0.join(INSTALLED))).await;
+        let kept = self.all().filter(|program| program.has(KEPT));
+        let mut versions =
+            Vec::from_iter(kept.flat_map(|it| fs::read_to_string(it.0.join(VERSION))));
+        versions.extend(installed.into_iter().flatten());
+        match versions.first() {
+            Some(old) if versions.iter().all(|version| is_too_old(version)) => {
+                Err(io::Error::other(format!(
+                    "minicloud {old} is too old to be upgraded node by node; {UPGRADE_ALL}"
+                )))
+            }
+            _ => Ok(()),
+        }
     }
 
     /// Makes a program that has passed that of the node for good, and removes all others.

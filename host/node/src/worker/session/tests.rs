@@ -87,7 +87,8 @@ async fn wait_for_silent_leader(
     let mut view = NodeView::default();
     for id in (0..nodes).map(NodeId) {
         let row = serde_json::json!({
-            "id": id, "hostname": "node", "role": Role::Worker, "address": "127.0.0.1:1", "live": true
+            "id": id, "hostname": "node", "role": Role::Worker, "address": "127.0.0.1:1", "live": true,
+            "task_addresses": {}, "public_addresses": []
         });
         view.nodes
             .insert(id, Arc::new(serde_json::from_value(row).unwrap()));

@@ -1,42 +1,21 @@
-//! Copies the data of a volume into a tar archive, for backups and exports. Managers before version 0.4
-//! request it over streams of kind `Volume`: a request, an answer, and then the archive.
+//! Copies the data of a volume into a tar archive, for backups and exports.
 use std::ffi::OsStr;
 use std::fs::File;
 use std::io::{self, Read, Write};
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
-use std::sync::Arc;
 
-use async_trait::async_trait;
-use minicloud_core::id::{NodeId, VolumeId};
+use minicloud_core::id::VolumeId;
 use minicloud_node_base::disk::folders::open_path;
-use minicloud_node_transport::limits::QUERY_TIMEOUT;
-use minicloud_node_transport::peers::Peers;
-use minicloud_node_transport::router::StreamService;
-use minicloud_node_transport::{BoxStream, Peer, StreamKind, frame};
 use minicloud_node_volumes::Access;
 use rustix::fs::{FileType, Mode, OFlags, openat, readlinkat};
-use serde::{Deserialize, Serialize};
 use tar::{Builder, EntryType, Header};
-use tokio::io::AsyncWriteExt;
 use tokio::runtime::Handle;
-use tokio::time::timeout;
-use tokio_util::io::SyncIoBridge;
 use tokio_util::sync::CancellationToken;
-use tracing::warn;
 
 use super::LocalVolumes;
 use super::folder::{Found, INCOMING, find, if_exists, refusal, walk};
 use super::hard_links::HardLinks;
-
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-struct VolumeRequest {
-    volume: VolumeId,
-}
-
-/// The archive follows this answer. If the node cannot read a file, it resets the stream.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-struct VolumeAnswer;
 
 /// What an archive gets.
 #[derive(Clone, Copy)]
@@ -191,51 +170,6 @@ fn copy_file(
 /// Reads `length` bytes. If the file has become shorter, zeros follow.
 fn exactly(length: u64, file: File) -> impl Read {
     file.take(length).chain(io::repeat(0)).take(length)
-}
-
-/// Requests the data of a volume on another node. The archive can be read from the stream.
-pub async fn request(peers: &Peers, node: NodeId, volume: VolumeId) -> io::Result<BoxStream> {
-    let exchange = async {
-        let opened = peers.open(node, StreamKind::Volume).await;
-        let mut stream = opened.map_err(io::Error::other)?;
-        frame::write(&mut stream, &VolumeRequest { volume }).await?;
-        let VolumeAnswer = frame::expect(&mut stream).await?;
-        Ok(stream)
-    };
-    timeout(QUERY_TIMEOUT, exchange)
-        .await
-        .unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
-}
-
-/// Serves streams of kind `Volume`.
-pub struct VolumeService(pub Arc<LocalVolumes>);
-
-#[async_trait]
-impl StreamService for VolumeService {
-    async fn serve(&self, peer: Peer, stream: BoxStream) {
-        if let Err(error) = self.send(stream).await {
-            warn!(node = %peer.node, %error, "cannot send the data of a volume");
-        }
-    }
-}
-
-impl VolumeService {
-    /// If this fails, it drops the stream, which resets it.
-    async fn send(&self, mut stream: BoxStream) -> io::Result<()> {
-        let request: VolumeRequest = timeout(QUERY_TIMEOUT, frame::expect(&mut stream))
-            .await
-            .map_err(|_| io::ErrorKind::TimedOut)??;
-        frame::write(&mut stream, &VolumeAnswer).await?;
-
-        let volumes = Arc::clone(&self.0);
-        let copying = tokio::task::spawn_blocking(move || {
-            let mut archive = Builder::new(SyncIoBridge::new(stream));
-            volumes.copy_to(request.volume, &mut archive, Path::new(""))?;
-            Ok::<_, io::Error>(archive.into_inner()?.into_inner())
-        });
-        let mut stream = copying.await.map_err(io::Error::other)??;
-        stream.shutdown().await
-    }
 }
 
 #[cfg(test)]

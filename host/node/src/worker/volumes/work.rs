@@ -52,11 +52,11 @@ pub(crate) enum Job {
         bucket: Box<BucketAccess>,
         at: Option<Timestamp>,
     },
-    /// Compares the volume with a backup. Version 0.4 does not know this.
+    /// Compares the volume with a backup.
     VerifyBackup {
         bucket: Box<BucketAccess>,
     },
-    /// Like `CopyTo`, for a volume of a preview. Version 0.4 does not know this.
+    /// Like `CopyTo`, for a volume of a preview.
     CopyToPreview {
         target: VolumeId,
     },

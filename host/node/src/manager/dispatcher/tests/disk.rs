@@ -38,7 +38,7 @@ async fn a_late_proposal_of_an_earlier_session_is_corrected() {
 }
 
 fn upgrade(fixture: &Fixture) {
-    let version = ClusterVersion::V0_4;
+    let version = ClusterVersion::PREVIOUS;
     fixture
         .cluster
         .apply(Command::RaiseClusterVersion { version })

@@ -4,9 +4,9 @@
 //! a Dockerfile. From 0.6 on, that value would let two tasks use a shared volume at the same time.
 use std::sync::Arc;
 
-use super::row::Row;
-use super::writer::Writer;
 use crate::spec::{ServiceSpec, UpdateOrder};
+use crate::state::row::Row;
+use crate::state::writer::Writer;
 
 impl Writer<'_> {
     pub(super) fn drop_ignored_orders(&mut self) {

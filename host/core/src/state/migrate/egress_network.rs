@@ -5,8 +5,7 @@ use std::sync::Arc;
 
 use crate::id::NetworkId;
 use crate::spec::ServiceSpec;
-
-use super::{ClusterState, Row, RowKey, Service, Skip, Writer};
+use crate::state::{ClusterState, Row, RowKey, Service, Skip, Writer};
 
 impl ClusterState {
     pub fn egress_network(&self) -> Option<NetworkId> {
@@ -15,7 +14,7 @@ impl ClusterState {
 }
 
 impl Writer<'_> {
-    pub(super) fn remove_egress_network(&mut self) -> Result<(), Skip> {
+    pub(in crate::state) fn remove_egress_network(&mut self) -> Result<(), Skip> {
         let before = self.state.clone();
         let (Some(network), Some(mut row)) = (before.egress_network(), before.cluster) else {
             return Err(Skip("the network was removed"));

@@ -1,0 +1,60 @@
+//! After an upgrade that could not replace the installed binary, that binary passes commands on to the new one.
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+
+use crate::support::programs::{output, skip};
+use crate::support::{Cluster, Node, quote};
+
+/// A program in the data directory that prints its user and its arguments.
+fn leave_program(node: &Node, mark: &str) {
+    let folder = node.data_dir.join("programs/1");
+    fs::create_dir_all(&folder).unwrap();
+    fs::write(
+        folder.join("minicloud"),
+        "#!/bin/sh\necho newer $(id -u) \"$@\"\n",
+    )
+    .unwrap();
+    fs::set_permissions(folder.join("minicloud"), fs::Permissions::from_mode(0o700)).unwrap();
+    fs::write(folder.join("version"), "99.0.0").unwrap();
+    fs::write(folder.join(mark), "").unwrap();
+}
+
+#[test]
+fn the_kept_program_runs_the_commands() {
+    let mut cluster = Cluster::empty();
+    let node = cluster.add_node();
+    leave_program(node, "trial");
+    assert!(!node.refused("service ls").contains("newer"));
+
+    let folder = node.data_dir.join("programs/1");
+    fs::rename(folder.join("trial"), folder.join("kept")).unwrap();
+    let printed = node.ok("later-command --later-flag");
+    assert!(
+        printed.starts_with("newer") && printed.ends_with(" later-command --later-flag\n"),
+        "{printed}"
+    );
+    assert!(!node.refused("stop").contains("newer"));
+
+    fs::set_permissions(&folder, fs::Permissions::from_mode(0o777)).unwrap();
+    assert!(!node.refused("service ls").contains("newer"));
+}
+
+#[test]
+fn root_runs_the_program_of_a_service_only_as_its_user() {
+    if !rustix::process::geteuid().is_root() {
+        return skip("only root can give files to another user");
+    }
+    let mut cluster = Cluster::empty();
+    fs::set_permissions(cluster.folder(), fs::Permissions::from_mode(0o755)).unwrap();
+    let node = cluster.add_node();
+    leave_program(node, "kept");
+    let give_away = || output(&format!("chown -R 65534:65534 {}", quote(&node.data_dir)));
+
+    give_away();
+    assert!(!node.refused("service ls").contains("newer"));
+
+    fs::write(node.data_dir.join("systemd"), "").unwrap();
+    give_away();
+    let printed = node.ok("service ls");
+    assert!(printed.starts_with("newer 65534 "), "{printed}");
+}
