@@ -57,8 +57,6 @@ pub fn main() -> ExitCode {
     };
 
     let outcome = outcome.map_err(remote::explain);
-    #[cfg(has_node)]
-    let outcome = outcome.map_err(local_node::newer::explain);
     remote::close();
     outcome.unwrap_or_else(|error| report(&error))
 }

@@ -76,10 +76,16 @@ impl Table {
     /// Refuses one use of a key. `written` is that use, such as the key with its value.
     pub fn refuse(&self, key: &str, written: &str, remedy: &str) -> Obstacle {
         let tool = self.tool;
-        Obstacle {
-            name: format!("{tool}:{key}"),
-            problem: format!("'{written:.120}' of {tool} is not supported: {remedy}"),
-        }
+        self.obstacle(
+            key,
+            format!("'{written:.120}' of {tool} is not supported: {remedy}"),
+        )
+    }
+
+    /// For a supported key whose use has a problem.
+    pub fn obstacle(&self, key: &str, problem: String) -> Obstacle {
+        let name = format!("{}:{key}", self.tool);
+        Obstacle { name, problem }
     }
 
     /// All listed keys, in the order of the file.

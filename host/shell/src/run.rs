@@ -152,11 +152,15 @@ impl<'a> Shell<'a> {
 
     /// Refuses a setting of another tool, unless the user has accepted that it is left out.
     pub(crate) fn refuse_setting(&mut self, obstacle: &Obstacle) -> Ran {
-        let skip = self.variable(SKIP_VARIABLE).unwrap_or_default();
-        match obstacle.is_skipped(skip.split(',')) {
+        match self.skips(obstacle) {
             true => Ok(0),
             false => self.refuse(Refusal::Script(obstacle.to_string())),
         }
+    }
+
+    pub(crate) fn skips(&self, obstacle: &Obstacle) -> bool {
+        let skip = self.variable(SKIP_VARIABLE).unwrap_or_default();
+        obstacle.is_skipped(skip.split(','))
     }
 
     /// Whether the script runs in the `sh` of Debian, where the extensions of Bash fail.

@@ -79,7 +79,7 @@ pub trait System {
     /// Called when a script that should run does not exist.
     fn miss(&mut self, _path: &str) {}
     /// Called when an env file does not exist, and the real program would therefore fail.
-    fn miss_env_file(&mut self, _path: &str) {}
+    fn miss_env_file(&mut self, _path: &str, _problem: String) {}
     /// Called before each command. Returns whether the script continues.
     fn step(&mut self) -> bool {
         true

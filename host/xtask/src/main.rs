@@ -12,6 +12,7 @@ mod fuzz;
 mod lints;
 mod nemesis;
 mod old_version;
+mod optimised_compiler;
 mod platforms;
 mod projects;
 mod release;

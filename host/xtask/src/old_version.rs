@@ -4,7 +4,7 @@ use std::path::Path;
 
 use anyhow::Context;
 
-use crate::run;
+use crate::{optimised_compiler, run};
 
 /// A version and its commit. The repository has no tags.
 #[derive(Clone, Copy)]
@@ -60,17 +60,18 @@ fn old_version(Release { version, commit }: Release) -> anyhow::Result<()> {
 
     let manifest = source.join("Cargo.toml").display().to_string();
     let target = run::target_dir();
-    run::cargo(&[
+    let (folder, options) = (target.display().to_string(), optimised_compiler::options());
+    let mut build = vec![
         "build",
         "--manifest-path",
         &manifest,
         "--target-dir",
-        &target.display().to_string(),
-        "--package",
-        "minicloud",
-        "--package",
-        "dev-features",
-    ])?;
+        &folder,
+    ];
+    build.extend(["--package=minicloud", "--package=dev-features"]);
+    build.extend(options.iter().map(String::as_str));
+    run::cargo(&build)?;
+
     // The next build of the current version replaces the file in `debug`.
     fs::copy(target.join("debug/minicloud"), &program)
         .with_context(|| format!("cannot create {}", program.display()))?;

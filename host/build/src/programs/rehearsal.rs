@@ -19,7 +19,8 @@ pub(crate) struct Rehearsal<'a> {
     pub started: Vec<Program>,
     /// The last script that did not exist.
     missing: Option<String>,
-    missing_env_file: Option<String>,
+    /// The path of the first one, and the problem.
+    missing_env_file: Option<(String, String)>,
     is_done: bool,
     ports: Ports,
 }
@@ -98,11 +99,12 @@ pub(crate) fn rehearse<'a>(
         _ => {}
     }
 
-    let is_certain = |file: &String| service.is_some() && !was_incomplete && !is_unseen(file);
-    if let Some(file) = rehearsal.missing_env_file.take().filter(is_certain) {
-        rehearsal.findings.obstacle(format!(
-            "its command needs the env file {file}, which is not in the image: add the file, or remove it from the command"
-        ));
+    if let Some((file, problem)) = rehearsal.missing_env_file.take()
+        && service.is_some()
+        && !was_incomplete
+        && !is_unseen(&file)
+    {
+        (rehearsal.findings).obstacle(format!("its command fails, because {problem}"));
     }
     rehearsal
 }
@@ -156,10 +158,11 @@ impl Programs for Rehearsal<'_> {
         self.missing = Some(path.to_owned());
     }
 
-    fn miss_env_file(&mut self, path: &str) {
+    fn miss_env_file(&mut self, path: &str, problem: String) {
         // An earlier program can have written the file.
         if self.started.is_empty() {
-            self.missing_env_file.get_or_insert(path.to_owned());
+            self.missing_env_file
+                .get_or_insert((path.to_owned(), problem));
         }
     }
 
@@ -191,7 +194,10 @@ mod tests {
             is_named: false,
         };
         files.absent.insert(left_out.source.clone(), left_out);
-        process.command = command.split(' ').map(str::to_owned).collect();
+        process.command = match command.contains(';') {
+            true => Process::shell_form(command),
+            false => command.split(' ').map(str::to_owned).collect(),
+        };
         files.is_incomplete = is_incomplete;
         start.unseen = vec!["/volume".to_owned(), "/config.sh".to_owned()];
         rehearse(&process, files, Some(&start))
@@ -214,7 +220,7 @@ mod tests {
     #[test]
     fn an_env_file_that_a_container_would_lack_is_an_obstacle() {
         for command in ["node --env-file=.env a.js", "env-cmd node a.js"] {
-            assert!(obstacles(command, false).contains("needs the env file /.env"));
+            assert!(obstacles(command, false).contains("the env file /.env is not"));
             assert_eq!(obstacles(command, true), "");
         }
 
@@ -222,6 +228,8 @@ mod tests {
             "node --env-file-if-exists=.env a.js",
             "node --env-file=service.env a.js",
             "node --env-file=/volume/.env a.js",
+            "cp /volume/settings .env; node --env-file=.env a.js",
+            "env MINICLOUD_SKIP=node:--env-file node --env-file=.env a.js",
             "env-cmd --silent node a.js",
             "dotenv node a.js",
         ] {

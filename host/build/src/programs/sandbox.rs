@@ -32,7 +32,7 @@ pub(crate) trait Programs {
     fn note(&mut self, _text: &str) {}
     fn miss(&mut self, _path: &str) {}
     /// Called only for a file that would be missing in Docker too.
-    fn miss_env_file(&mut self, _path: &str) {}
+    fn miss_env_file(&mut self, _path: &str, _problem: String) {}
     fn is_done(&self) -> bool {
         false
     }
@@ -77,6 +77,8 @@ pub(crate) struct Sandbox<'a> {
     programs: &'a mut dyn Programs,
     outcomes: Vec<Outcome>,
     errors: Vec<u8>,
+    /// The copies of files that only a task has, such as secrets.
+    unseen: Vec<String>,
     commands: usize,
     written_bytes: usize,
 }
@@ -88,6 +90,7 @@ impl<'a> Sandbox<'a> {
             programs,
             outcomes: Vec::new(),
             errors: Vec::new(),
+            unseen: Vec::new(),
             commands: 0,
             written_bytes: 0,
         }
@@ -206,7 +209,10 @@ impl System for Sandbox<'_> {
                     .extend(mode.map(|mode| (to.to_owned(), *mode)));
                 self.put(to, entry)
             }
-            None if self.files.is_incomplete => Ok(()),
+            None if self.files.is_incomplete => {
+                self.unseen.push(to.to_owned());
+                Ok(())
+            }
             None => Err(not_found()),
         }
     }
@@ -271,10 +277,10 @@ impl System for Sandbox<'_> {
         self.programs.miss(path);
     }
 
-    fn miss_env_file(&mut self, path: &str) {
-        let mut left_out = self.files.absent.keys();
+    fn miss_env_file(&mut self, path: &str, problem: String) {
+        let mut left_out = self.files.absent.keys().chain(&self.unseen);
         if !left_out.any(|absent| below(path, absent).is_some()) {
-            self.programs.miss_env_file(path);
+            self.programs.miss_env_file(path, problem);
         }
     }
 

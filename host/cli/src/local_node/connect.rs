@@ -14,8 +14,7 @@ use crate::terminal::output::warn;
 /// Returns a client of the chosen node. If no node runs, the error says how to start or create one.
 pub(crate) async fn client(choice: &Choice) -> anyhow::Result<Client> {
     if let Some(remote) = remote::chosen() {
-        check_version(&remote.client.version().await?.version)?;
-        return Ok(remote.client.clone());
+        return checked(remote.client.clone()).await;
     }
 
     let folder = choice.for_running()?;
@@ -41,6 +40,12 @@ pub(crate) async fn client(choice: &Choice) -> anyhow::Result<Client> {
 /// Whether this user may not open the socket of the node.
 pub(crate) fn is_denied(error: &ClientError) -> bool {
     matches!(error, ClientError::Io(cause) if cause.kind() == std::io::ErrorKind::PermissionDenied)
+}
+
+/// Fails if the node is too old. It could for example delete the data of a volume that the command says is kept.
+pub(crate) async fn checked(client: Client) -> anyhow::Result<Client> {
+    check_version(&client.version().await?.version)?;
+    Ok(client)
 }
 
 fn check_version(node: &str) -> anyhow::Result<()> {

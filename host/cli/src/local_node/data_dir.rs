@@ -13,7 +13,6 @@ use crate::terminal::shell::shell_word;
 
 pub(crate) use process::lives;
 
-pub(super) const VARIABLE: &str = "MINICLOUD_DATA_DIR";
 /// Marker file in the data directory of a node that was started for a compose project.
 pub(crate) const PROJECT_MARKER: &str = "compose-project";
 /// Marker file in the directory that contains the data directories of a demo.
@@ -85,7 +84,7 @@ impl Choice {
 
 /// The data directory from the environment. An empty variable counts as unset.
 pub(crate) fn from_env() -> Option<PathBuf> {
-    let folder = std::env::var_os(VARIABLE);
+    let folder = std::env::var_os("MINICLOUD_DATA_DIR");
     folder
         .filter(|folder| !folder.is_empty())
         .map(PathBuf::from)

@@ -2,7 +2,7 @@
 use super::{ClusterState, Role};
 use crate::command::{AccessCommand, Command, Rejection};
 use crate::copies::CopiesCommand;
-use crate::version::{ClusterVersion, is_too_old};
+use crate::version::ClusterVersion;
 
 impl ClusterState {
     /// Whether the cluster is older than the previous release. That ends when all its managers have run this program.
@@ -16,17 +16,30 @@ impl ClusterState {
     }
 
     pub fn upgrade_advice(&self) -> String {
+        if self.running_upgrade().is_some() {
+            return "an upgrade that an older version has begun is still running; watch it with 'minicloud upgrade', or end it with --abort".to_owned();
+        }
+
         let mut managers = self
             .nodes
             .values()
             .filter(|node| node.role == Role::Manager);
-        match managers.find(|node| is_too_old(&node.description.version)) {
-            Some(node) => format!(
-                "manager {} last ran minicloud {}, which is too old; start it with the new binary, or demote it if it is lost",
-                node.hostname, node.description.version
+        let Some(node) =
+            managers.find(|node| node.cluster_version() < Some(ClusterVersion::PREVIOUS))
+        else {
+            return "it is finishing its upgrade; try again".to_owned();
+        };
+        let past = match node.cluster_version() {
+            Some(_) => format!(
+                "last ran minicloud {}, which is too old",
+                node.description.version
             ),
-            None => "it is finishing its upgrade; try again".to_owned(),
-        }
+            None => "has not reported its version".to_owned(),
+        };
+        format!(
+            "manager {} {past}; start it with the new binary, or demote it if it is lost",
+            node.hostname
+        )
     }
 
     /// For a setting that a node of the previous release would ignore. `subject` is the start of the message.

@@ -118,7 +118,6 @@ pub(super) async fn set_provider(
     responses((status = 200, body = Changed), ApiError)
 )]
 pub(super) async fn remove_provider(api: State) -> Result<Json<Changed>, ApiError> {
-    api.read().await?;
     api.commit(SsoCommand::SetProvider(None).into()).await
 }
 
@@ -160,7 +159,6 @@ pub(super) async fn remove_rule(
     api: State,
     Params(query): Params<SsoName>,
 ) -> Result<Json<Changed>, ApiError> {
-    api.read().await?;
     api.commit(SsoCommand::RemoveRule { who: query.name }.into())
         .await
 }

@@ -106,7 +106,7 @@ impl<'a> Twin<'a> {
             Err(_) => return false,
         }
 
-        // Version 0.3 resets the stream, but the twin may also have stopped just now.
+        // The stream has broken. The twin may have stopped just now.
         let again = timeout(ORIGINAL_TIMEOUT, Twin::find(self.peers, self.address));
         matches!(again.await, Ok(Some(_)))
     }

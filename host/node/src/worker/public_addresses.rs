@@ -10,8 +10,7 @@ use tokio::time::sleep;
 use crate::limits::PUBLIC_ADDRESSES_INTERVAL;
 use crate::worker::session::SessionHandle;
 
-/// Reports the addresses whenever the view has other ones. A view without any list comes from a cluster
-/// that does not know this report yet.
+/// Reports the addresses whenever the view has other ones.
 pub async fn report_public_addresses(node: NodeId, session: SessionHandle) {
     let recorded = |view: &NodeView| Some(view.nodes.get(&node)?.public_addresses.clone());
     let mut views = session.view();

@@ -412,7 +412,7 @@ fn ended(served: bool, reason: String) -> Ended {
 }
 
 /// Sets the start times of tasks that start later. The leader sends the remaining time, because its
-/// clock may differ from that of this node. Version 0.2 only sends the start time.
+/// clock may differ from that of this node.
 fn use_own_clock(tasks: &mut [Arc<AssignedTask>], now: Timestamp) {
     for task in tasks {
         if let Some(delay_ms) = task.start_in_ms {

@@ -235,8 +235,13 @@ pub(super) fn skip_env_file(shell: &mut Shell<'_>, name: &str) -> Option<()> {
 
 /// Only an image with sources can have an env file.
 pub(super) fn require_env_file(shell: &mut Shell<'_>, name: &str) {
-    if has_sources(shell) {
-        shell.system.miss_env_file(&shell.path(name));
+    let path = shell.path(name);
+    let problem = format!(
+        "the env file {path} is not in the image: add the file, or remove it from the command"
+    );
+    let obstacle = KEYS.obstacle("--env-file", problem);
+    if has_sources(shell) && !shell.skips(&obstacle) {
+        shell.system.miss_env_file(&path, obstacle.to_string());
     }
 }
 

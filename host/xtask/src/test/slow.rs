@@ -10,24 +10,8 @@ use crate::old_version::old_versions;
 use crate::report::Report;
 use crate::setup::{self, MissingPackages};
 use crate::test_programs::{self, Shown};
-use crate::{docs, lints, platforms, run, sim};
+use crate::{docs, lints, optimised_compiler, platforms, run, sim};
 
-/// With these optimised, a node compiles an interpreter in seconds, and not in minutes.
-const COMPILER: [&str; 13] = [
-    "brotli",
-    "cranelift-assembler-x64",
-    "cranelift-bforest",
-    "cranelift-bitset",
-    "cranelift-codegen",
-    "cranelift-codegen-shared",
-    "cranelift-control",
-    "cranelift-entity",
-    "cranelift-frontend",
-    "cranelift-native",
-    "wasmparser",
-    "wasmtime-environ",
-    "wasmtime-internal-cranelift",
-];
 /// So many tests run at a time in the parts that mostly wait for timeouts and restarts.
 const WAITING_THREADS: &str = "--test-threads=3";
 
@@ -122,14 +106,10 @@ fn prepare(report: &Report, part: Part) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Builds the development binary with an optimised compiler, and returns its path. Decision 14 says why.
+/// Builds the development binary with an optimised compiler, and returns its path.
 fn with_optimised_compiler() -> anyhow::Result<PathBuf> {
-    let level = |package: &str, level: u8| {
-        format!("--config=profile.dev.package.{package}.opt-level={level}")
-    };
     let mut cargo = test_programs::with_lints(".", &["build", "--workspace", "--bin=minicloud"]);
-    cargo.args(COMPILER.map(|package| level(package, 1)));
-    cargo.arg(level("regalloc2", 2));
+    cargo.args(optimised_compiler::options());
     ensure!(
         cargo.status()?.success(),
         "the code does not compile, or breaks a lint"

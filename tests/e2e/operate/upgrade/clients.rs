@@ -10,20 +10,22 @@ use crate::support::{Cluster, DNS_PORT, Node, guest, quote};
 #[ignore = "needs the old versions; cargo xtask test --full builds them and runs this"]
 fn an_old_command_line_is_refused_and_a_private_route_stays_private() {
     let mut cluster = Cluster::new();
+    let file = cluster.folder().join("compose.yml");
     let node = &mut cluster.nodes[0];
     node.ok("update --http-port 8080 --https-port 8443");
-    node.ok("service create --name web --route web.localhost,allow=192.0.2.7 rng");
-    let before = node.rows("service inspect web")[0]["spec"].clone();
+    node.ok("service create --name shop_web --route web.localhost,allow=192.0.2.7 rng");
+    let before = node.rows("service inspect shop_web")[0]["spec"].clone();
+    std::fs::write(&file, "services: {web: {image: rng}}").unwrap();
 
     for old in TOO_OLD.into_iter().filter_map(old_program) {
         node.program = old;
         assert_contains(
-            &node.refused("service scale web=2"),
+            &node.refused(&format!("stack deploy -c {} shop", quote(&file))),
             "this command line is too old",
         );
     }
     node.program = minicloud().into();
-    assert_eq!(node.rows("service inspect web")[0]["spec"], before);
+    assert_eq!(node.rows("service inspect shop_web")[0]["spec"], before);
 }
 
 #[test]
@@ -33,7 +35,9 @@ fn this_command_line_only_stops_an_old_node() {
         let mut cluster = old_node(&old);
         let node = &mut cluster.nodes[0];
         node.program = minicloud().into();
-        assert_contains(&node.refused("service create rng"), "stop all nodes");
+        for command in ["service create rng", "compose -p shop down -v"] {
+            assert_contains(&node.refused(command), "stop all nodes");
+        }
 
         node.ok("stop");
         node.ok("start");

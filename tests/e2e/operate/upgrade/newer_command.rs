@@ -2,18 +2,15 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
+use crate::connect::routes::site::assert_contains;
 use crate::support::programs::{output, skip};
 use crate::support::{Cluster, Node, quote};
 
-/// A program in the data directory that prints its user and its arguments.
+/// A program in the data directory that prints its arguments.
 fn leave_program(node: &Node, mark: &str) {
     let folder = node.data_dir.join("programs/1");
     fs::create_dir_all(&folder).unwrap();
-    fs::write(
-        folder.join("minicloud"),
-        "#!/bin/sh\necho newer $(id -u) \"$@\"\n",
-    )
-    .unwrap();
+    fs::write(folder.join("minicloud"), "#!/bin/sh\necho newer \"$@\"\n").unwrap();
     fs::set_permissions(folder.join("minicloud"), fs::Permissions::from_mode(0o700)).unwrap();
     fs::write(folder.join("version"), "99.0.0").unwrap();
     fs::write(folder.join(mark), "").unwrap();
@@ -36,25 +33,23 @@ fn the_kept_program_runs_the_commands() {
     assert!(!node.refused("stop").contains("newer"));
 
     fs::set_permissions(&folder, fs::Permissions::from_mode(0o777)).unwrap();
-    assert!(!node.refused("service ls").contains("newer"));
+    assert_eq!(node.cli("service ls").stdout, b"");
 }
 
 #[test]
-fn root_runs_the_program_of_a_service_only_as_its_user() {
+fn root_does_not_run_the_program_of_another_user() {
     if !rustix::process::geteuid().is_root() {
         return skip("only root can give files to another user");
     }
     let mut cluster = Cluster::empty();
-    fs::set_permissions(cluster.folder(), fs::Permissions::from_mode(0o755)).unwrap();
     let node = cluster.add_node();
     leave_program(node, "kept");
-    let give_away = || output(&format!("chown -R 65534:65534 {}", quote(&node.data_dir)));
+    output(&format!("chown -R 65534:65534 {}", quote(&node.data_dir)));
 
-    give_away();
-    assert!(!node.refused("service ls").contains("newer"));
-
-    fs::write(node.data_dir.join("systemd"), "").unwrap();
-    give_away();
-    let printed = node.ok("service ls");
-    assert!(printed.starts_with("newer 65534 "), "{printed}");
+    let ran = node.cli("service ls");
+    assert_eq!(ran.stdout, b"");
+    assert_contains(
+        &String::from_utf8(ran.stderr).unwrap(),
+        "install that version",
+    );
 }

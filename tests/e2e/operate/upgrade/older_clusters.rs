@@ -43,7 +43,7 @@ fn an_upgrade_with_one_command_rolls_back_and_says_what_to_do() {
     let error = node.refused(&format!("upgrade {}", quote(minicloud())));
     assert_contains(
         &error,
-        "0.4.0 is too old to be upgraded node by node; stop all nodes",
+        "is too old to be upgraded node by node; stop all nodes",
     );
     assert_contains(&node.ok("node ls --format '{{.EngineVersion}}'"), V0_4);
 }

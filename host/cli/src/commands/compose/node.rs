@@ -12,7 +12,7 @@ use anyhow::{Context, bail};
 use minicloud_client::Client;
 
 use super::remaining::Remaining;
-use crate::local_node::connect::holds_node;
+use crate::local_node::connect::{checked, holds_node};
 use crate::local_node::data_dir::{self, Choice, PROJECT_MARKER, process_id, process_lives};
 use crate::local_node::resting::{Resting, remove_node};
 use crate::local_node::stop::stop_node;
@@ -91,7 +91,7 @@ impl ProjectNode {
         if let Some(remote) = remote::chosen() {
             // It is easy to forget that the context is not the default one.
             eprintln!("Using context {}", remote.name);
-            return Ok((node, remote.client.clone()));
+            return Ok((node, block_on(checked(remote.client.clone()))?));
         }
         if node.is_running() {
             if address.is_some() {
@@ -193,7 +193,7 @@ impl ProjectNode {
     /// A client of the node, which must run.
     pub(super) async fn client(&self, project: &str) -> anyhow::Result<Client> {
         if let Some(remote) = remote::chosen() {
-            return Ok(remote.client.clone());
+            return checked(remote.client.clone()).await;
         }
         if !self.is_running() {
             bail!("project {project} is not running; start it with 'minicloud compose up -d'");
@@ -257,7 +257,7 @@ impl ProjectNode {
 }
 
 async fn client(folder: &Path) -> anyhow::Result<Client> {
-    Ok(Client::connect_data_dir(folder).await?)
+    checked(Client::connect_data_dir(folder).await?).await
 }
 
 fn is_own(folder: &Path) -> bool {
