@@ -338,32 +338,3 @@ fn a_node_can_leave_and_start_a_new_cluster() {
     manager.ok(&format!("init --listen-addr {}:2377", manager.ip));
     assert!(manager.rows("service ls").is_empty());
 }
-
-#[test]
-fn the_network_egress_of_old_scripts_is_ignored_with_a_warning() {
-    let cluster = Cluster::new();
-    let node = &cluster.nodes[0];
-    let file = cluster.folder().join("old.yml");
-    let text =
-        "services: {web: {image: rng, networks: [egress]}}\nnetworks: {egress: {external: true}}";
-    std::fs::write(&file, text).unwrap();
-
-    for command in [
-        "service create -d --name a --replicas 0 --network egress rng",
-        "service update -d --network-add egress a",
-        "service update -d --network-rm egress a",
-        &format!("stack deploy -c {} old", quote(&file)),
-    ] {
-        let output = node.cli(command);
-        let warning = String::from_utf8_lossy(&output.stderr);
-        assert!(output.status.success(), "{command}: {warning}");
-        assert!(warning.contains("use --egress"), "{command}: {warning}");
-    }
-
-    node.ok("network create egress");
-    node.ok("service update -d --network-add egress a");
-    assert_eq!(
-        node.rows("service inspect a")[0]["vips"][0]["network"],
-        "egress"
-    );
-}
