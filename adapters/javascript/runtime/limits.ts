@@ -1,4 +1,4 @@
-// The limits of the runtime. docs/write/javascript.md lists those that users can reach.
+// The limits of the runtime. docs/reference/limits.md lists those that users can reach.
 
 /** The largest body that `text()`, `json()`, `formData()` and their relatives keep in memory. */
 export const BUFFERED_BODY_BYTES_MAX = 32 << 20;

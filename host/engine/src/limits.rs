@@ -94,7 +94,7 @@ pub const COMPONENTS_LOADED_MAX: usize = 128;
 pub const IMAGES_UNUSED_LOADED_MAX: usize = 8;
 /// The maximum number of compiled components in the cache folder of one engine configuration.
 pub const CACHE_FILES_MAX: usize = 512;
-/// The maximum size of the compiled components in that folder together.
+/// The maximum size of the compiled components that a node keeps in its cache.
 pub const CACHE_BYTES_MAX: u64 = 4 << 30;
 /// The size that the compiled form of any component can have. It includes images of its memories.
 pub const CODE_BYTES_MIN: u64 = 64 << 20;

@@ -1,4 +1,5 @@
 //! Generates the page of limits. `limits/subjects.txt` chooses them from the constants in each `limits.rs` and `limits/`.
+mod adapters;
 mod expression;
 mod units;
 
@@ -43,6 +44,7 @@ fn the_page_is_up_to_date() {
         page.block(&format!("## {title}"));
         page.table(["name", "value", "meaning"], &rows);
     }
+    adapters::add_to(&mut page);
     page.check("limits.md");
 }
 
