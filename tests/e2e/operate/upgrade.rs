@@ -78,7 +78,7 @@ fn old_cluster(program: &Path) -> Cluster {
 }
 
 #[test]
-#[ignore = "needs version 0.5.0; cargo xtask test --full builds it and runs this"]
+#[ignore = "needs version 0.5.0; cargo xtask test --part upgrade builds it and runs this"]
 fn a_cluster_of_version_0_5_is_upgraded_without_a_failed_request() {
     let Some(old) = old_program(V0_5) else { return };
     let mut cluster = old_cluster(&old);

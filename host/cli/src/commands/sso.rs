@@ -104,6 +104,7 @@ pub(super) struct Allow {
 impl Sso {
     pub(super) async fn run(self, client: &Client) -> anyhow::Result<()> {
         let current = client.sso().await?;
+
         match self {
             Sso::Allow(allow) => allow.run(client).await,
             Sso::Ls {

@@ -302,6 +302,7 @@ mod tests {
             "a,allow=",
             "a,allow=10.0.0.1/8",
         ];
+
         for text in hosts.iter().chain(&others) {
             assert!(parse(text).is_err(), "{text}");
         }

@@ -205,6 +205,7 @@ pub(super) async fn allow(
             .into(),
         )
         .await?;
+
     let now = api.cluster()?.state();
     for row in now
         .previews()
@@ -218,6 +219,7 @@ pub(super) async fn allow(
             changed.warnings.push(format!("{name} keeps what it has until its next deployment; to end that now, run 'minicloud preview rm {name}'"));
         }
     }
+
     Ok(changed)
 }
 

@@ -7,7 +7,7 @@ use crate::support::programs::minicloud;
 use crate::support::{Cluster, DNS_PORT, Node, guest, quote};
 
 #[test]
-#[ignore = "needs the old versions; cargo xtask test --full builds them and runs this"]
+#[ignore = "needs the old versions; cargo xtask test --part upgrade builds them and runs this"]
 fn an_old_command_line_is_refused_and_a_private_route_stays_private() {
     let mut cluster = Cluster::new();
     let file = cluster.folder().join("compose.yml");
@@ -29,7 +29,7 @@ fn an_old_command_line_is_refused_and_a_private_route_stays_private() {
 }
 
 #[test]
-#[ignore = "needs the old versions; cargo xtask test --full builds them and runs this"]
+#[ignore = "needs the old versions; cargo xtask test --part upgrade builds them and runs this"]
 fn this_command_line_only_stops_an_old_node() {
     for old in TOO_OLD.into_iter().filter_map(old_program) {
         let mut cluster = old_node(&old);
@@ -46,7 +46,7 @@ fn this_command_line_only_stops_an_old_node() {
 }
 
 #[test]
-#[ignore = "needs the old versions; cargo xtask test --full builds them and runs this"]
+#[ignore = "needs the old versions; cargo xtask test --part upgrade builds them and runs this"]
 fn an_old_node_cannot_join() {
     let mut cluster = Cluster::new();
     let (token, manager) = (
@@ -66,7 +66,7 @@ fn an_old_node_cannot_join() {
 }
 
 #[test]
-#[ignore = "needs version 0.5.0; cargo xtask test --full builds it and runs this"]
+#[ignore = "needs version 0.5.0; cargo xtask test --part upgrade builds it and runs this"]
 fn the_previous_release_works_as_the_command_line_and_as_the_node() {
     let Some(old) = old_program(V0_5) else { return };
     for (mut cluster, program) in [

@@ -4,7 +4,7 @@ use crate::support::programs::minicloud;
 use crate::support::{Cluster, DNS_PORT, quote, wait_for, wait_until};
 
 #[test]
-#[ignore = "needs the old versions; cargo xtask test --full builds them and runs this"]
+#[ignore = "needs the old versions; cargo xtask test --part upgrade builds them and runs this"]
 fn a_service_that_never_ran_starts_after_the_upgrade() {
     for version in TOO_OLD {
         let Some(old) = old_program(version) else {
@@ -24,7 +24,7 @@ fn a_service_that_never_ran_starts_after_the_upgrade() {
 }
 
 #[test]
-#[ignore = "needs version 0.5.0; cargo xtask test --full builds it and runs this"]
+#[ignore = "needs version 0.5.0; cargo xtask test --part upgrade builds it and runs this"]
 fn what_an_old_worker_would_ignore_is_refused() {
     let Some(old) = old_program(V0_5) else { return };
     let mut cluster = Cluster::with_workers(0);
@@ -54,7 +54,7 @@ fn what_an_old_worker_would_ignore_is_refused() {
 }
 
 #[test]
-#[ignore = "needs version 0.4.0; cargo xtask test --full builds it and runs this"]
+#[ignore = "needs version 0.4.0; cargo xtask test --part upgrade builds it and runs this"]
 fn images_that_version_0_4_has_built_keep_running() {
     let Some(old) = old_program(V0_4) else { return };
     let mut cluster = old_node(&old);

@@ -70,7 +70,7 @@ const PROJECTS: [(&str, &[(&str, &str)]); 6] = [
 ];
 
 #[test]
-#[ignore = "needs version 0.5.0; cargo xtask test --full builds it and runs this"]
+#[ignore = "needs version 0.5.0; cargo xtask test --part upgrade builds it and runs this"]
 fn an_image_of_each_language_runs_after_the_upgrade() {
     let Some(old) = old_program(V0_5) else { return };
     let mut cluster = old_node(&old);

@@ -10,14 +10,14 @@ use crate::support::{Cluster, Node, guest, quote, wait_for, wait_until};
 const CALLER_PORT: u16 = 8081;
 
 #[test]
-#[ignore = "needs version 0.2.0; cargo xtask test --full builds it and runs this"]
+#[ignore = "needs version 0.2.0; cargo xtask test --part upgrade builds it and runs this"]
 fn of_version_0_2() {
     let Some(old) = old_program(V0_2) else { return };
     isolated(|| check_egress(&upgraded_cluster(&old, V0_2).nodes[0]));
 }
 
 #[test]
-#[ignore = "needs version 0.3.0; cargo xtask test --full builds it and runs this"]
+#[ignore = "needs version 0.3.0; cargo xtask test --part upgrade builds it and runs this"]
 fn of_version_0_3() {
     let Some(old) = old_program(V0_3) else { return };
     let cluster = upgraded_cluster(&old, V0_3);
@@ -27,14 +27,14 @@ fn of_version_0_3() {
 }
 
 #[test]
-#[ignore = "needs version 0.4.0; cargo xtask test --full builds it and runs this"]
+#[ignore = "needs version 0.4.0; cargo xtask test --part upgrade builds it and runs this"]
 fn of_version_0_4() {
     let Some(old) = old_program(V0_4) else { return };
     upgraded_cluster(&old, V0_4);
 }
 
 #[test]
-#[ignore = "needs version 0.4.0; cargo xtask test --full builds it and runs this"]
+#[ignore = "needs version 0.4.0; cargo xtask test --part upgrade builds it and runs this"]
 fn an_upgrade_with_one_command_rolls_back_and_says_what_to_do() {
     let Some(old) = old_program(V0_4) else { return };
     let cluster = old_node(&old);

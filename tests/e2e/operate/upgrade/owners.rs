@@ -7,7 +7,7 @@ use crate::support::programs::minicloud;
 use crate::support::wait_until;
 
 #[test]
-#[ignore = "needs version 0.4.0; cargo xtask test --full builds it and runs this"]
+#[ignore = "needs version 0.4.0; cargo xtask test --part upgrade builds it and runs this"]
 fn the_upgrade_separates_stacks_whose_names_overlap() {
     let Some(old) = old_program(V0_4) else { return };
     let mut cluster = old_node(&old);

@@ -8,7 +8,7 @@ use crate::support::programs::minicloud;
 use crate::support::{guest, quote, wait_until};
 
 #[test]
-#[ignore = "needs the old versions; cargo xtask test --full builds them and runs this"]
+#[ignore = "needs the old versions; cargo xtask test --part upgrade builds them and runs this"]
 fn a_volume_opens_unchanged_and_then_gains_a_copy_and_moves() {
     for version in TOO_OLD {
         let Some(old) = old_program(version) else {
@@ -41,7 +41,7 @@ fn a_volume_opens_unchanged_and_then_gains_a_copy_and_moves() {
 }
 
 #[test]
-#[ignore = "needs version 0.5.0; cargo xtask test --full builds it and runs this"]
+#[ignore = "needs version 0.5.0; cargo xtask test --part upgrade builds it and runs this"]
 fn copies_and_snapshots_of_version_0_5_survive_each_step_of_an_upgrade() {
     let Some(old) = old_program(V0_5) else { return };
     let mut cluster = old_cluster(&old);
@@ -85,7 +85,7 @@ fn copies_and_snapshots_of_version_0_5_survive_each_step_of_an_upgrade() {
 }
 
 #[test]
-#[ignore = "needs version 0.5.0; cargo xtask test --full builds it and runs this"]
+#[ignore = "needs version 0.5.0; cargo xtask test --part upgrade builds it and runs this"]
 fn a_backup_of_a_node_of_version_0_5_has_its_volumes() {
     let Some(old) = old_program(V0_5) else { return };
     let mut cluster = old_node(&old);

@@ -96,6 +96,7 @@ impl Dispatcher {
         while let Some(message) = frame::read(&mut reader).await? {
             self.liveness.record_heartbeat(session.term, session.node);
             holder.record_message();
+
             match message {
                 ToLeader::Heartbeat => session.heartbeat.notify_one(),
                 ToLeader::Report { sequence, tasks } => session.add_statuses(sequence, tasks)?,
